@@ -327,18 +327,3 @@ func TestReleasedDepartureAndGuessedTable(t *testing.T) {
 		}
 	})
 }
-
-// The binary may be replaced while its daemon goes on running.
-func TestReleasedDaemonLeavesWithTodaysCommand(t *testing.T) {
-	withRelease(t, "0.9.0", func(t *testing.T, _ release, released *organisation) {
-		north, south, firm := startHome(t, "north", "--hub"), startHome(t, "south", "--hub"), startHomeOf(t, released.program, "firm")
-		firm.joins(north)
-		firm.program = binary
-		firm.joins(south)
-		firm.studies("wrf", north, south)
-		firm.types("leave --yes "+north.address, "", 0, "Confirmed by", "still in")
-		firm.studies("later", south)
-		south.awaits("wrf", true)
-		north.lacks("wrf", "later")
-	})
-}

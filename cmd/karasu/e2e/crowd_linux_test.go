@@ -6,7 +6,7 @@ import (
 )
 
 // With more topics than a served member gossips in, records still reach everyone, whichever side is released.
-func TestReleasedCommunityOfManyTopics(t *testing.T) { sinceRelease(t, "0.13.0", testManyTopics) }
+func TestReleasedCommunityOfManyTopics(t *testing.T) { withLatestRelease(t, testManyTopics) }
 
 func testManyTopics(t *testing.T, _ release, old *organisation) {
 	const topics = 24

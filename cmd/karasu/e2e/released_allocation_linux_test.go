@@ -5,40 +5,12 @@ import (
 	"testing"
 )
 
-// A released client applies any size that it is given, so it must not be given the allocation of an earlier run.
-func TestReleasedClientSubmitsASingleProcessAsItIsWritten(t *testing.T) {
-	sinceRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
-		released := o.program
-		o.program = binary
-		w := newWorkplace(t, o, "")
-		for _, run := range []struct{ client, cpus string }{{binary, "2"}, {binary, "2"}, {released, "4"}, {released, "3"}, {binary, "5"}} {
-			w.runsSingleProcess(run.client, run.cpus)
-		}
-	})
-}
-
-// Without the daemon, a client takes its size from the spool, which a newer client may have written.
-func TestReleasedClientFindsNoAllocationInTheSpool(t *testing.T) {
-	sinceRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
-		released := o.program
-		o.program = binary
-		w := newWorkplace(t, o, "")
-		w.runsSingleProcess(binary, "2")
-		w.runsSingleProcess(binary, "2")
-		w.stop()
-		w.runsSingleProcess(released, "4")
-		w.runsSingleProcess(binary, "3")
-	})
-}
-
 // Release 0.13.0 stored the allocation of a single process as its baseline, which other clients then requested.
 func TestReleasedAllocationIsNoLongerABaseline(t *testing.T) {
 	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
 		released := o.program
 		w := newWorkplace(t, o, "")
 		w.runsSingleProcess(released, "2")
-		w.runsSingleProcess(binary, "3")
-		w.runsSingleProcess(binary, "4")
 		w.stop()
 		w.runsSingleProcess(binary, "5")
 		w.start() // today's daemon
@@ -48,27 +20,9 @@ func TestReleasedAllocationIsNoLongerABaseline(t *testing.T) {
 		if options := w.line(optionsOfMD); options != "" {
 			t.Errorf("the job gets %s", options)
 		}
-		w.runsSingleProcess(released, "1")
+		w.runsSingleProcess(binary, "1")
 		if sizes := w.storedSizes(); sizes[0] != "1xmain-2cpu" || sizes[len(sizes)-1] != "1xmain-1cpu" {
 			t.Errorf("the runs have the sizes %q", sizes)
-		}
-	})
-}
-
-// In a personal home, whichever release is used next starts its own daemon.
-func TestReleasedDaemonFindsNoAllocationToRequest(t *testing.T) {
-	sinceRelease(t, "0.12.0", func(t *testing.T, _ release, o *organisation) {
-		released := o.program
-		o.program = binary
-		w := newWorkplace(t, o, "")
-		for range 3 {
-			w.runsSingleProcess(binary, "2")
-		}
-		w.stop()
-		w.program = released
-		w.start()
-		for _, cpus := range []string{"8", "8", "8", "4"} {
-			w.runsSingleProcess(released, cpus)
 		}
 	})
 }

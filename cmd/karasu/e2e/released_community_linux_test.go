@@ -1,14 +1,16 @@
 package e2e
 
 import (
+	"fmt"
 	"os/exec"
 	"testing"
 )
 
 func TestReleasedCommunity(t *testing.T) { sinceRelease(t, "0.4.0", testReleasedCommunity) }
 
-// A release founds a community. Its hub, a contributor and a reader are then upgraded one at a time.
-func testReleasedCommunity(t *testing.T, _ release, released *organisation) {
+// A release founds a community. Its hub, a contributor and a reader are then upgraded: one at a time from the
+// latest release, and otherwise together.
+func testReleasedCommunity(t *testing.T, r release, released *organisation) {
 	if _, err := exec.LookPath("dnsmasq"); err != nil {
 		withoutNamespaces(t, "needs dnsmasq: %v", err)
 	}
@@ -42,14 +44,13 @@ func testReleasedCommunity(t *testing.T, _ release, released *organisation) {
 		reader.expectAdviceFrom("member")
 	}
 	publish("before")
-	for _, upgraded := range []struct {
-		name string
-		*organisation
-	}{{"hub", hub}, {"reader", reader}, {"member", member}} {
-		upgraded.stop()
-		upgraded.program = binary
-		upgraded.start()
-		publish("after-" + upgraded.name)
+	steps := [][]*organisation{{hub, reader, member}}
+	if r.isLatest() {
+		steps = [][]*organisation{{hub}, {reader}, {member}}
+	}
+	for i, homes := range steps {
+		upgradeTogether(homes...)
+		publish(fmt.Sprint("after", i))
 	}
 	reader.must("share", "publish")
 	if own := reader.status().OwnRecords; own > 0 {

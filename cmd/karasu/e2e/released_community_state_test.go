@@ -17,7 +17,7 @@ func TestReleasedChoicesAndReceipts(t *testing.T) { sinceRelease(t, "0.5.0", tes
 // and a median that has had two draws of noise.
 func testChoicesAndReceipts(t *testing.T, _ release, o *organisation) {
 	const settings = "[labels]\naliases = { \"spark/sort\" = \"spark/terasort\" }\n[share]\npolicy = \"summaries\"\nepsilon = 10.0\n"
-	peer := newOrganisation(t, "peer", "")
+	peer := o.newPeer("peer")
 	peer.start()
 	peer.importSweep("wrong", "m5.xlarge", 9000)
 	o.configure("released", peer.bootstrap()+settings)

@@ -27,7 +27,7 @@ X,mpi,openmm,md,X-new,2,1080
 }
 
 func TestReleasedHubRelaysGPUModels(t *testing.T) {
-	sinceRelease(t, "0.13.0", func(t *testing.T, _ release, hub *organisation) {
+	withLatestRelease(t, func(t *testing.T, _ release, hub *organisation) {
 		hub.configure("hub", "")
 		hub.start()
 		newHomeOn := func(cluster string, imports bool) person {

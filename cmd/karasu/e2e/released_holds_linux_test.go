@@ -47,21 +47,6 @@ func TestReleasedHoldsOutlastANewStyleOfTheirFramework(t *testing.T) {
 	})
 }
 
-// The home has already inherited the holds of all releases when one of them raises new ones.
-func TestReleasedHoldsOutlastADowngradeAndAnUpgrade(t *testing.T) {
-	withRelease(t, "0.12.0", func(_ *testing.T, _ release, o *organisation) {
-		released := o.program
-		o.start()
-		o.upgrade()
-		o.stop()
-		o.program = released
-		o.start()
-		before := o.importDoubtfulJobs("mpi")
-		o.upgrade()
-		o.expectPublishedJobs(before)
-	})
-}
-
 // importDoubtfulJobs imports jobs of which each release holds some, and returns those that it publishes.
 func (o *organisation) importDoubtfulJobs(framework string) (published []string) {
 	const changing, weekly = 400, 35

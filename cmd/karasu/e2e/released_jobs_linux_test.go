@@ -53,31 +53,3 @@ func testJobsKeepTheirState(t *testing.T, _ release, released *organisation) {
 		home.stop()
 	}
 }
-
-func TestReleasedCommandMeasuresAgain(t *testing.T) {
-	sinceRelease(t, "0.11.0", testCommandMeasuresAgain)
-}
-
-// testCommandMeasuresAgain uses a release's command with today's daemon, and then the reverse.
-func testCommandMeasuresAgain(t *testing.T, _ release, released *organisation) {
-	c := &career{changingJob: drawChangingJob(t, 0)}
-	c.isStudy, c.program = true, released.program
-	c.setNoise(0)
-	c.studyEach(largeWave, largeWave, smallWave)
-	c.answers(4)
-	c.become(largeWave)
-	c.searchAgain("--restart")
-	c.studyEach(smallWave)
-	c.answers(4)
-	marked := c.line("export")
-
-	c.stop()
-	c.start()
-	c.program = binary
-	c.become(largeWave)
-	c.searchAgain("--restart")
-
-	c.enterEmptyHome(t, smallWave)
-	c.types("import csv -", marked, 0)
-	c.checkTable()
-}

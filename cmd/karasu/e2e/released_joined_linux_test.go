@@ -5,19 +5,6 @@ import (
 	"testing"
 )
 
-// A released command rejects a key of config.toml that it does not know, so joining must write none.
-func TestReleasedCommandOnAJoinedHome(t *testing.T) {
-	sinceRelease(t, "0.9.0", func(t *testing.T, _ release, released *organisation) {
-		hub, joined := startHome(t, "hub", "--hub"), startHome(t, "joined")
-		joined.joins(hub)
-		for _, member := range []loopbackHome{joined, startHome(t, "initialised", "--bootstrap", hub.address)} {
-			member.program = released.program
-			member.studies("wrf")
-			member.types("recommend --job wrf --efficiency 70% --format env", "", 0, "KARASU_NODES=")
-		}
-	})
-}
-
 // Release 0.10.0 wrote follow_hubs to config.toml, and stored its hubs' exclusions.
 func TestReleasedMemberKeepsFollowingItsHub(t *testing.T) {
 	sinceRelease(t, "0.10.0", func(t *testing.T, _ release, released *organisation) {

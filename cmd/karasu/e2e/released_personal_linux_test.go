@@ -27,15 +27,12 @@ func testPersonalHome(t *testing.T, _ release, o *organisation) {
 	login.line("share publish")
 	covers(t, "upgraded", want, state(), true)
 	cron.types("import csv -", kmeansRuns("job1"), 3, cron.home+"/scratch/karasu")
-
-	login.program = o.program
-	covers(t, "downgraded", want, state(), true)
 }
 
 func TestReleasedSite(t *testing.T) { sinceRelease(t, "0.7.0", testUsersAndDoubts) }
 
 // testUsersAndDoubts upgrades a site on which each of two users has a doubtful job, one of which is approved.
-func testUsersAndDoubts(t *testing.T, _ release, o *organisation) {
+func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 	o.configure("released", "[api]\ntcp = \"127.0.0.1:0\"\n")
 	o.start()
 	tokens := map[string]string{"ada": o.userToken("ada"), "bo": o.userToken("bo")}
@@ -63,7 +60,9 @@ func testUsersAndDoubts(t *testing.T, _ release, o *organisation) {
 		t.Fatalf("the release has published %v records, want those of one job", want["records"])
 	}
 	o.upgrade()
-	covers(t, "with the released client", want, state(released), true)
+	if r.isLatest() {
+		covers(t, "with the released client", want, state(released), true)
+	}
 	covers(t, "upgraded", want, state(binary), true)
 }
 

@@ -73,12 +73,16 @@ func (o *organisation) activeRecords() (ids []string) {
 	return ids
 }
 
-// learnedFrom waits until a node has all records of a publisher, and returns what they tell it:
-// the topics that the publisher subscribes to, each text, and each field that is set. The value of
-// a number is left out, since an upgrade may correct it.
-func (o *organisation) learnedFrom(publisher *organisation) map[string]bool {
+// awaitRecordsOf waits until a node has all records of a publisher, and no others.
+func (o *organisation) awaitRecordsOf(publisher *organisation) {
 	o.t.Helper()
 	o.eventually("the peer has the published records", func() bool { return slices.Equal(o.activeRecords(), publisher.activeRecords()) })
+}
+
+// recordedFacts returns what a node's records reveal: each text, and each field that is set. The value of
+// a number is left out, since an upgrade may correct it.
+func (o *organisation) recordedFacts() map[string]bool {
+	o.t.Helper()
 	facts := map[string]bool{}
 	for _, id := range o.activeRecords() {
 		record := o.answer("records show " + id).(object)
@@ -87,11 +91,27 @@ func (o *organisation) learnedFrom(publisher *organisation) map[string]bool {
 		delete(record, "record")
 		collectFacts(facts, fmt.Sprint(held["topic"], " ", held["key"], " "), record)
 	}
-	for _, topic := range publisher.answer("topics --all").(object)["topics"].([]any) {
+	return facts
+}
+
+// subscriptions returns the facts that a node's topics reveal to its peers.
+func (o *organisation) subscriptions() map[string]bool {
+	o.t.Helper()
+	facts := map[string]bool{}
+	for _, topic := range o.answer("topics --all").(object)["topics"].([]any) {
 		if topic := topic.(object); topic["joined"] == true {
 			facts[fmt.Sprint("subscribes to ", topic["name"])] = true
 		}
 	}
+	return facts
+}
+
+// learnedFrom returns all facts that a connected publisher has revealed to a node.
+func (o *organisation) learnedFrom(publisher *organisation) map[string]bool {
+	o.t.Helper()
+	o.awaitRecordsOf(publisher)
+	facts := o.recordedFacts()
+	maps.Copy(facts, publisher.subscriptions())
 	return facts
 }
 
@@ -134,14 +154,14 @@ algorithm = "etl"
 job = "nightly-orders"
 machine_type = "m5.xlarge"
 `
-	peer := newOrganisation(t, "peer", "")
+	peer := o.newPeer("peer")
 	peer.start()
-	settings := peer.bootstrap() + rules
+	settings := rules
 	infersNames := r.version != "0.1.0"
 	if infersNames {
 		settings += "[naming]\nautomatic = true\n"
 	}
-	o.configure("released", settings)
+	o.configure("released", peer.bootstrap()+settings)
 	o.start()
 	o.importSweep("table", "m5.xlarge", 4000)
 	o.must("import", "spark", logsOf(t, map[string]string{"customers": "", "nightly-orders": "", "invoices": ""}))
@@ -153,12 +173,16 @@ machine_type = "m5.xlarge"
 	o.stop()
 	o.start() // a start publishes the pending revisions
 	o.eventually("the table and a rule's job are published", func() bool { return o.status().OwnRecords >= 3 })
-	before := peer.learnedFrom(o)
+	peer.awaitRecordsOf(o)
+	before := o.subscriptions()
 	o.stop()
+	peer.upgrade() // so that the same code shows the records before and after
+	maps.Copy(before, peer.recordedFacts())
 
+	o.configure("released", peer.bootstrap()+settings) // the peer has a new port
 	o.program = binary
 	o.start()
-	o.must("workloads", "apply") // returns once the logs have been named again
+	o.must("jobs", "apply") // returns once the logs have been named again
 	o.must("share", "publish")
 	after := peer.learnedFrom(o)
 	for _, fact := range slices.Sorted(maps.Keys(after)) {

@@ -42,50 +42,6 @@ func TestReleasedBackupOfAShortStudy(t *testing.T) {
 	})
 }
 
-func TestReleasedDaemonServesTodaysSearch(t *testing.T) {
-	sinceRelease(t, "0.7.0", testSearchAtOlderSite)
-}
-
-// testSearchAtOlderSite begins a search at a site's released daemon, and ends it after the site's upgrade.
-func testSearchAtOlderSite(t *testing.T, _ release, site *organisation) {
-	w := newWorkplace(t, site, taskScript).atSite()
-	for range 2 {
-		w.types(studyOfMD+"--max-runs 2"+submitMD, "", 0, "in 2 trials")
-	}
-	writeFile(t, w.folder, "etl.sh", "echo $((600 + 2400 / $1)) >$KARASU_RUNTIME_FILE")
-	const excluding = "search run --job etl --infrastructure aws-ec2 --framework spark --algorithm sort --machine-types m5.large,c5.large " +
-		"--nodes 2,4 --min-runs 4 --exclude c5.large -- sh etl.sh {nodes} {machine_type}"
-	w.types(excluding, "", 0, "Result: 2xm5.large", "in 2 trials")
-	if _, claims := w.searched("etl"); claims > 0 {
-		t.Errorf("%d claims remain", claims)
-	}
-
-	w.upgradeSite()
-	w.types(resumeMD+"--max-runs 3"+submitMD, "", 0, "resuming after 2 trials")
-	w.elsewhere().types(resumeMD+submitMD, "", 0, "resuming after 3 trials", "Result: 24xmain-1cpu")
-}
-
-func TestReleasedSearchAtTodaysDaemon(t *testing.T) {
-	sinceRelease(t, "0.7.0", testAlternatingCommands)
-}
-
-// testAlternatingCommands lets a released command and today's take turns on one spool.
-func testAlternatingCommands(t *testing.T, _ release, site *organisation) {
-	released := site.program
-	site.program = binary
-	w := newWorkplace(t, site, taskScript).atSite()
-	w.line(studyOfMD + "--max-runs 2" + submitMD)
-	w.program = released
-	w.types(resumeMD+submitMD, "", 0, ": 24xmain-1cpu")
-	writeFile(t, w.folder, "md.sh", "#!/bin/bash\n"+coreScript+"\n")
-	w.line(studyOfMD + "--restart" + submitMD)
-	want := w.line(optionsOfMD)
-	w.program = binary
-	if here, there := w.line(optionsOfMD), w.elsewhere().line(optionsOfMD); here != want || there != want {
-		t.Errorf("the options are %s, and elsewhere %s; want %s", here, there, want)
-	}
-}
-
 func TestReleasedLogsKeepTheirSizes(t *testing.T) { sinceRelease(t, "0.1.0", testStoredLogs) }
 
 // testStoredLogs checks that the corrections of stored logs allow for the fields that a release did not write.

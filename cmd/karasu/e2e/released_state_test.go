@@ -128,11 +128,11 @@ func testTuningState(t *testing.T, r release, o *organisation) {
 	}
 }
 
-func TestReleasedWrapper(t *testing.T) { sinceRelease(t, "0.2.0", testWrapper) }
+func TestReleasedSpooledReports(t *testing.T) { sinceRelease(t, "0.2.0", testSpooledReports) }
 
-func testWrapper(t *testing.T, _ release, o *organisation) {
+// testSpooledReports has runs that a release has made without a daemon.
+func testSpooledReports(t *testing.T, _ release, o *organisation) {
 	const run = "run --job etl --baseline 8xm5.xlarge --infrastructure aws-ec2 --framework spark --algorithm sort --no-detached --daemon-timeout 1m -- "
-	released := o.program
 	o.must(strings.Fields(run + "true {nodes}")...)
 	o.run(strings.Fields(run + "false {nodes}")...)
 	pending := func() int {
@@ -146,11 +146,9 @@ func testWrapper(t *testing.T, _ release, o *organisation) {
 	o.start()
 	o.eventually("the spool is delivered", func() bool { return pending() == 0 })
 	o.must("tune", "pin", "--job", "etl", "--nodes", "5")
-	o.program = released // job images are often upgraded after the daemon
 	if out := o.must(strings.Fields(run + "echo {nodes}")...); out != "5\n" {
 		t.Errorf("the job pinned to 5 nodes ran on %q", out)
 	}
-	o.program = binary
 	var want []any
 	for _, result := range []string{"SUCCEEDED", "FAILED", "SUCCEEDED"} {
 		want = append(want, object{"result": "RUN_RESULT_" + result})
@@ -160,7 +158,7 @@ func testWrapper(t *testing.T, _ release, o *organisation) {
 
 func TestReleasedTokensAndInvitations(t *testing.T) { sinceRelease(t, "0.2.0", testCredentials) }
 
-func testCredentials(t *testing.T, _ release, o *organisation) {
+func testCredentials(t *testing.T, r release, o *organisation) {
 	api, released := freeAddress(t), o.program
 	_, port, _ := net.SplitHostPort(freeAddress(t))
 	config := fmt.Sprintf("organisation = 'released'\n[network]\nlisten = ['/ip4/127.0.0.1/tcp/%s']\nmdns = false\ndht = false\n[api]\ntcp = %q\n", port, api)
@@ -189,7 +187,7 @@ func testCredentials(t *testing.T, _ release, o *organisation) {
 	}
 	used, open, revoked := invite("used", "--circle", "research"), invite("open"), invite("revoked")
 	o.must("invite", "revoke", "revoked")
-	join(binary, used, "Joined circle")
+	join(released, used, "Joined circle")
 	lists := object{"token list": o.answer("token list"), "invite list": o.answer("invite list")}
 	o.stop()
 
@@ -206,6 +204,9 @@ func testCredentials(t *testing.T, _ release, o *organisation) {
 	join(binary, used, "already been used")
 	join(binary, revoked, "was revoked")
 	join(binary, open, "Joined circle")
+	if !r.isLatest() {
+		return
+	}
 	member := join(released, invite("later"), "Joined circle")
 	member.start()
 	o.must("members", "remove", "open")

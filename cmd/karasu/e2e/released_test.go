@@ -1,15 +1,12 @@
 package e2e
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
@@ -17,16 +14,15 @@ import (
 )
 
 // release is a version that scripts/compat/check has built in $KARASU_RELEASED/VERSION.
-type release struct {
-	version  string
-	commands int
-}
+type release struct{ version string }
 
 var releases = []release{
-	{"0.1.0", 79}, {"0.2.0", 103}, {"0.3.0", 107}, {"0.4.0", 113}, {"0.5.0", 116},
-	{"0.6.0", 119}, {"0.7.0", 120}, {"0.8.0", 120}, {"0.9.0", 121}, {"0.10.0", 123},
-	{"0.11.0", 126}, {"0.12.0", 126}, {"0.13.0", 126}, {"0.14.0", 125},
+	{"0.1.0"}, {"0.2.0"}, {"0.3.0"}, {"0.4.0"}, {"0.5.0"}, {"0.6.0"}, {"0.7.0"}, {"0.8.0"},
+	{"0.9.0"}, {"0.10.0"}, {"0.11.0"}, {"0.12.0"}, {"0.13.0"}, {"0.14.0"}, {"0.15.0"},
 }
+
+// isLatest reports whether programs and peers of a release must still work.
+func (r release) isLatest() bool { return r == releases[len(releases)-1] }
 
 // isBefore reports whether a release is older than a version. As strings, 0.10.0 would be older than 0.4.0.
 func (r release) isBefore(version string) bool {
@@ -37,11 +33,7 @@ func (r release) isBefore(version string) bool {
 // a home that the release's binary has initialised and runs on.
 func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
 	t.Helper()
-	withReleases(t, releasesSince(version), test)
-}
-
-func releasesSince(version string) []release {
-	return clitest.ChooseReleases(builtAmong(releases[indexOfRelease(version):]))
+	withReleases(t, clitest.ChooseReleases(builtAmong(releases[indexOfRelease(version):])), test)
 }
 
 // builtAmong returns those releases that scripts/compat/build has built. Under make compat-all, a missing one is kept,
@@ -60,6 +52,12 @@ func builtAmong(wanted []release) []release {
 func withRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
 	t.Helper()
 	withReleases(t, releases[indexOfRelease(version):][:1], test)
+}
+
+// withLatestRelease is [sinceRelease] for programs and live peers, of which only the latest release's are supported.
+func withLatestRelease(t *testing.T, test func(*testing.T, release, *organisation)) {
+	t.Helper()
+	withReleases(t, releases[len(releases)-1:], test)
 }
 
 func indexOfRelease(version string) int {
@@ -87,88 +85,32 @@ func withReleases(t *testing.T, chosen []release, test func(*testing.T, release,
 	}
 }
 
-// commands lists the commands below a command, as its help shows them.
-func (o *organisation) commands(parent ...string) (all []string) {
-	help := o.must(append(parent, "--help")...)
-	if abridged := len(parent) == 0 && strings.Contains(help, "help --all"); abridged {
-		help = o.must("help", "--all")
-	}
-	_, list, expanded := strings.Cut(help, "\nCommands:")
-	if !expanded && len(parent) > 0 {
-		return parent
-	}
-	for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]*(?: [a-z-]+)*)`).FindAllStringSubmatch(cmp.Or(list, help), -1) {
-		if expanded {
-			all = append(all, m[1])
-		} else {
-			all = append(all, o.commands(m[1])...)
-		}
-	}
-	return all
+// upgrade replaces a running daemon by that of the working tree.
+func (o *organisation) upgrade() {
+	o.stop()
+	o.program = binary
+	o.start()
 }
 
-func TestReleasedCommandsAndFlags(t *testing.T) { sinceRelease(t, "0.1.0", testCommandsAndFlags) }
-
-func testCommandsAndFlags(t *testing.T, r release, old *organisation) {
-	current, commands := newHome(t, "current"), old.commands()
-	if len(commands) != r.commands {
-		t.Fatalf("found %d released commands, want %d", len(commands), r.commands)
+// upgradeTogether is [organisation.upgrade] for peers that must not meet while they run different releases.
+func upgradeTogether(homes ...*organisation) {
+	for _, o := range homes {
+		o.stop()
 	}
-	global := []string{"-h", "--help", "--home=", "--api=", "--token-file=", "--ca-file="}
-	for _, f := range global {
-		if !current.accepts("status", f) {
-			t.Errorf("global flag %s is gone", f)
-		}
-	}
-	renamed := strings.NewReplacer("workloads", "jobs")
-	for _, c := range commands {
-		args := append(strings.Fields(c), "--help")
-		help := current.currentHelp(c)
-		if !strings.HasPrefix(help, "Usage: karasu "+renamed.Replace(c)) {
-			t.Errorf("command %q is gone", c)
-		}
-		known := slices.Concat(global, listedFlags(help))
-		for _, f := range listedFlags(old.must(args...)) {
-			if !slices.Contains(known, f) && !current.accepts(c, f) {
-				t.Errorf("%s: flag %s is gone", c, f)
-			}
-		}
+	for _, o := range homes {
+		o.program = binary
+		o.start()
 	}
 }
 
-// currentHelps maps a command to its help in the working tree, with which every release is compared.
-var currentHelps sync.Map
-
-func (o *organisation) currentHelp(command string) string {
-	if help, known := currentHelps.Load(command); known {
-		return help.(string)
-	}
-	help := o.must(append(strings.Fields(command), "--help")...)
-	currentHelps.Store(command, help)
-	return help
-}
-
-// listedFlags returns the flags that a help page lists. Those with a value end in "=".
-func listedFlags(help string) (flags []string) {
-	section := regexp.MustCompile(`(?m)^(?:Flags|Common flags|Other flags):\n(?:(?: .*)?\n)*`)
-	flag := regexp.MustCompile(`(?m)^  (?:(-\w), |    )?(--[\w\[\]-]+=?)`)
-	lists := strings.Join(section.FindAllString(help, -1), "")
-	for _, m := range flag.FindAllStringSubmatch(lists, -1) {
-		flags = append(flags, strings.Fields(m[1]+" "+m[2])...)
-	}
-	return flags
-}
-
-// accepts reports whether a command parses a flag of listedFlags, even as a
-// hidden alias. With --help, the command does not run.
-func (o *organisation) accepts(command, flag string) bool {
-	name, takesValue := strings.CutSuffix(flag, "=")
-	_, errs, code := o.run(append(strings.Fields(command), "--help", name)...)
-	if takesValue {
-		// The only error must be the missing value.
-		return code == 2 && !strings.Contains(errs, "unknown flag")
-	}
-	return code == 0
+// newPeer returns a further home that runs on the same binary.
+func (o *organisation) newPeer(name string) *organisation {
+	o.t.Helper()
+	peer := newHome(o.t, name)
+	peer.program = o.program
+	peer.must("init", "--org", name, "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
+	peer.configure(name, "")
+	return peer
 }
 
 // importSweep imports runs of a job on five sizes of a machine type.
@@ -247,7 +189,7 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 
 	// Stored data keeps its values; computed answers keep their keys.
 	queries := map[string]bool{
-		"runs list": true, "workloads list": true, "search list": true,
+		"runs list": true, "jobs list": true, "search list": true,
 		"status": false, "topics": false, "share preview": false, "doctor": false,
 		"search status --job searched": false, "elastic status cnn": false,
 		"catalog list --infrastructure aws-ec2":                               false,
@@ -259,7 +201,7 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 	}
 	before, want := o.status(), map[string]any{}
 	for query := range queries {
-		want[query] = byMachineType(o.answer(query))
+		want[query] = byMachineType(o.answer(strings.Replace(query, "jobs", "workloads", 1))) // every release knows that name
 	}
 	if retracted, ok := want["share retract"].(object); ok {
 		delete(retracted, "unconfirmed_retractions") // 0.5.0 also counted those of records that were never sent
@@ -311,104 +253,6 @@ func byMachineType(answer any) any {
 		return answer
 	}
 	return keyed
-}
-
-func TestReleasedDaemonExchangesRecords(t *testing.T) { sinceRelease(t, "0.1.0", testExchange) }
-
-func testExchange(t *testing.T, _ release, old *organisation) {
-	const policy = "[share]\nabsolute_runtimes = true\nruntime_models = true\n"
-	old.configure("released", policy)
-	old.start()
-	old.importSweep("before", "m5.xlarge", 4000) // arrives by reconciliation
-	current := newOrganisation(t, "current", old.bootstrap()+policy)
-	current.start()
-	exchanged := func(what string, ok func(own int) bool) {
-		t.Helper()
-		current.eventually(what, func() bool {
-			a, b := old.status(), current.status()
-			return ok(a.OwnRecords) && ok(b.OwnRecords) && a.ReceivedRecords == b.OwnRecords && b.ReceivedRecords == a.OwnRecords
-		})
-	}
-	current.importSweep("before", "exec-4c-16g", 3000)
-	exchanged("the first records are exchanged", func(own int) bool { return own >= 2 })
-	both := []*organisation{old, current}
-	for _, o := range both {
-		for i := range 5 {
-			o.importSweep(fmt.Sprint("job", i), "r5.xlarge", 2000+700*float64(i))
-		}
-	}
-	// A summary and a support model for each of six jobs, and one runtime model.
-	exchanged("later records are exchanged", func(own int) bool { return own == 13 })
-	for _, o := range both {
-		o.must("share", "retract", "--job", "job0")
-	}
-	exchanged("retractions are exchanged", func(own int) bool { return own <= 11 })
-	table := batch("burst", 3) // a large batch is sent by reconciliation instead of gossip
-	for i := range 19 {
-		_, rows, _ := strings.Cut(batch(fmt.Sprint("burst", i), 3), "\n")
-		table += rows
-	}
-	for _, o := range both {
-		if _, errs, code := o.runInput(table, "import", "csv", "-"); code != 0 {
-			t.Fatalf("import: %s", errs)
-		}
-	}
-	exchanged("a large batch is exchanged", func(own int) bool { return own >= 50 })
-	for _, o := range both {
-		o.penalisesNobody()
-	}
-}
-
-// penalisesNobody checks that an organisation has one peer, and nothing against it.
-func (o *organisation) penalisesNobody() {
-	o.t.Helper()
-	var list struct {
-		Peers []struct {
-			Connected  bool
-			Score      float64
-			Refusals   []any
-			Greylisted float64 `json:"greylisted_seconds"`
-		}
-	}
-	o.query(&list, "peers")
-	if p := list.Peers; len(p) != 1 || !p[0].Connected || p[0].Score < 0 || p[0].Greylisted > 0 || len(p[0].Refusals) > 0 {
-		o.t.Errorf("%s penalises its peer: %+v", o.home, p)
-	}
-}
-
-func TestReleasedDaemonRelaysNewRecords(t *testing.T) { sinceRelease(t, "0.1.0", testRelay) }
-
-// testRelay sends a Bellamy network and training speeds through a release. Those before 0.4.0 know neither.
-func testRelay(t *testing.T, _ release, old *organisation) {
-	old.configure("released", "")
-	old.start()
-	author := newOrganisation(t, "author", old.bootstrap()+"[share]\nbellamy_weights = true\ntraining_speeds = true\n")
-	author.start()
-	author.reportViT()
-	for i := range 3 {
-		author.importSweep(fmt.Sprint("job", i), "r5.xlarge", 2000+700*float64(i))
-	}
-	author.must("share", "publish")
-	old.eventually("the release holds the new records", func() bool {
-		held := old.must("records", "list", "--json")
-		return strings.Contains(held, `"runtime/bellamy/2"`) && strings.Contains(held, `"training-speeds"`)
-	})
-	old.penalisesNobody()
-	author.penalisesNobody()
-	old.must("records", "list")
-	question := []string{"predict", "--framework", "spark", "--algorithm", "sort", "--input", "20GB", "--machine-type", "r5.xlarge", "--nodes", "4"}
-	if out, errs, _ := old.run(question...); !strings.Contains(errs, "no runtimes can be predicted") {
-		t.Errorf("the release uses the network: %s%s", out, errs)
-	}
-	author.stop()
-
-	reader := newOrganisation(t, "reader", old.bootstrap())
-	reader.start()
-	reader.eventually("the records are relayed", func() bool { return reader.hasRecord("runtime/bellamy/2") && reader.hasRecord("training-speeds") })
-	reader.plansViT(1536, 4, "1 other organisation")
-	reader.must(append(question, "--method", "bellamy")...)
-	old.stop()
-	old.must("fsck")
 }
 
 func TestReleasedRecordFiles(t *testing.T) { sinceRelease(t, "0.4.0", testRecordFiles) }

@@ -57,23 +57,6 @@ func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *orga
 
 const tableOfGPUModels = "gpu,gpus,time\nT4,1,1900\nT4,2,1000\nT4,4,600\nA100,1,480\nA100,2,260\nA100,4,150\n"
 
-// A site's user may upgrade before its operator does.
-func TestReleasedDaemonStoresATableOfGPUModels(t *testing.T) {
-	jobs := map[string][]string{"0.13.0": {"bench-t4", "bench-a100"}, "0.14.0": {"bench"}}
-	for version, names := range jobs {
-		t.Run(version, func(t *testing.T) {
-			withRelease(t, version, func(t *testing.T, _ release, o *organisation) {
-				o.start()
-				o.program = binary
-				o.must("import", "csv", writeFile(t, t.TempDir(), "bench.csv", tableOfGPUModels))
-				for _, job := range names {
-					o.must("recommend", "--job", job)
-				}
-			})
-		})
-	}
-}
-
 func TestSeriesOfGPUModelsAreJobsOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	o := newLocalHome(t, "lab", "")

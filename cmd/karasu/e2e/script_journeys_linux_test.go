@@ -32,15 +32,6 @@ type editedScript struct {
 //  2. No advice lies below a peak that the job has had, so no input is killed after the largest one has completed.
 func TestJourneysOfAScript(t *testing.T) {
 	t.Parallel()
-	followScripts(t, binary)
-}
-
-// TestReleasedClientsOfAScript has the same laws, with a released client in every other run.
-func TestReleasedClientsOfAScript(t *testing.T) {
-	sinceRelease(t, "0.12.0", func(t *testing.T, _ release, o *organisation) { followScripts(t, o.program) })
-}
-
-func followScripts(t *testing.T, otherClient string) {
 	for i := range *scriptCount {
 		seed := *scriptSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -48,12 +39,12 @@ func followScripts(t *testing.T, otherClient string) {
 			s := &editedScript{statesNode: seed%2 == 0, partition: "main", tasks: 1, cpus: 2, mib: 24000}
 			s.workplace = newWorkplace(t, newLocalHome(t, "uni", ""), "")
 			writeFile(t, s.slurm, "sacct", "#!/bin/sh\ncat \"${0%/*}/steps\"")
-			s.journey(rand.New(rand.NewPCG(seed, 7)), otherClient)
+			s.journey(rand.New(rand.NewPCG(seed, 7)))
 		})
 	}
 }
 
-func (s *editedScript) journey(random *rand.Rand, otherClient string) {
+func (s *editedScript) journey(random *rand.Rand) {
 	largestMiB := 3000 + random.IntN(9000)
 	for run := range 7 {
 		peakMiB := largestMiB
@@ -61,12 +52,12 @@ func (s *editedScript) journey(random *rand.Rand, otherClient string) {
 			peakMiB /= 5
 		}
 		s.write()
-		if run > 0 && otherClient == binary { // after a run of 0.12.0, which reports no allocation, the job may have no stored run
+		if run > 0 {
 			if options := s.line(optionsOfMD + []string{"", " --objective runtime"}[random.IntN(2)]); options != "" {
 				s.t.Errorf("recommend overrides the script with %s", options)
 			}
 		}
-		s.produce([]string{binary, otherClient}[run%2], peakMiB)
+		s.produce(peakMiB)
 		advisedMiB := firstNumber(`"memory_mib":\s*(\d+)`, s.line("tune status --job md --json"))
 		if advisedMiB > 0 && advisedMiB < s.highestPeakMiB {
 			s.t.Fatalf("the advice is %d MiB after a peak of %d", advisedMiB, s.highestPeakMiB)
@@ -97,17 +88,15 @@ func (s *editedScript) write() {
 	writeFile(s.t, s.folder, "md.sh", "#!/bin/bash\n#SBATCH "+request+"\necho $((600 + 3000 / SLURM_CPUS_PER_TASK)) >$ELAPSED\n")
 }
 
-// produce runs an input through a client, and checks what the job has got.
-func (s *editedScript) produce(client string, peakMiB int) {
+// produce runs an input, and checks what the job has got.
+func (s *editedScript) produce(peakMiB int) {
 	s.highestPeakMiB = max(s.highestPeakMiB, peakMiB)
 	writeFile(s.t, s.slurm, "steps", fmt.Sprintf("7.0|00:01:00|1|1|0:0|||COMPLETED|||%dM|n1\n", peakMiB))
-	s.program = client
 	s.types("run --job md --framework mpi --algorithm flow"+submitMD, "", 0, "run succeeded")
-	s.program = binary
 	record, _ := os.ReadFile(filepath.Join(s.slurm, "state"))
 	job, want := s.submitted()[0], fmt.Sprintf("nodes=1 tasks=%d threads=%d ", s.tasks, s.cpus)
 	hasRest := strings.Contains(string(record), "|"+s.partition+"|") && strings.Contains(string(record), fmt.Sprintf("mem=%dM", s.mib))
 	if !strings.HasPrefix(job, want) || !hasRest {
-		s.t.Fatalf("%s submitted the job with %s, and Slurm recorded %s", client, job, record)
+		s.t.Fatalf("the job was submitted with %s, and Slurm recorded %s", job, record)
 	}
 }

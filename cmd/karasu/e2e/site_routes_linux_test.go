@@ -268,23 +268,3 @@ func TestUsersRequestsHaveKnownReferences(t *testing.T) {
 		check(methods[r.method].Input())
 	}
 }
-
-// TestReleasedDaemonDeniesUsers opens a site's home with a release that does not know the user scope.
-func TestReleasedDaemonDeniesUsers(t *testing.T) {
-	withRelease(t, "0.6.0", func(t *testing.T, _ release, o *organisation) {
-		released := o.program
-		o.configure("released", siteAPI)
-		o.program = binary
-		o.start()
-		token := o.userToken("ada")
-		o.stop()
-		o.program = released
-		o.start()
-		ada := tokenHolder{t: t, api: o.listener("serving the API"), token: token, methods: apiMethods(t)}
-		for method := range ada.methods {
-			if code, answer := ada.call(userRequest{method, `{}`}, selection{}); code != http.StatusForbidden {
-				t.Errorf("%s: %d %s", method, code, answer)
-			}
-		}
-	})
-}

@@ -134,7 +134,7 @@ func TestOnlyTheUserUndoesARetraction(t *testing.T) {
 }
 
 func TestReleasedHubKeepsARetractionAgainstASnapshot(t *testing.T) {
-	withRelease(t, "0.12.0", func(t *testing.T, _ release, released *organisation) {
+	withLatestRelease(t, func(t *testing.T, _ release, released *organisation) {
 		testOfflineSnapshot(newFirm(t, released.program))
 	})
 }

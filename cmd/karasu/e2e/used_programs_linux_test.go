@@ -148,7 +148,7 @@ func TestJoiningALargeCommunity(t *testing.T) {
 }
 
 func TestReleasedHubServesAMemberOfFewPrograms(t *testing.T) {
-	sinceRelease(t, "0.13.0", func(t *testing.T, _ release, old *organisation) {
+	withLatestRelease(t, func(t *testing.T, _ release, old *organisation) {
 		author, hub := newAuthorAndHub(t, old.program)
 		member := loopbackHome{person: person{organisation: newLocalHome(t, "member", hub.bootstrap()+"\nkeep = \"used\"\n")}}
 		member.start()

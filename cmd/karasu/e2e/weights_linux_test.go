@@ -30,7 +30,7 @@ func TestWeightsGiveTheFirstSizeOfTheirSummary(t *testing.T) {
 func TestReleasedHomeStatesSpreadsOnlyIfAsked(t *testing.T) {
 	withRelease(t, "0.12.0", func(t *testing.T, _ release, released *organisation) {
 		const policy = "[share]\npolicy = 'models'\n"
-		hub, acme := startHomeOf(t, released.program, "hub", "--hub"), person{organisation: released}
+		hub, acme := startHome(t, "hub", "--hub"), person{organisation: released}
 		reader := startHome(t, "globex", "--bootstrap", hub.address)
 		acme.configure("acme", hub.bootstrap()+policy)
 		acme.start()

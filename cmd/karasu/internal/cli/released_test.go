@@ -48,8 +48,8 @@ func withExceptions(name string, commands []string, exceptions string) []string 
 	return commands
 }
 
-// TestReleasedScripts holds the law that the commands of a release's own scripts that succeeded then still
-// succeed. A script is omitted if the later versions of it have all of its commands and files.
+// TestReleasedScripts checks that the commands of the latest release's own scripts that succeeded then still
+// succeed. A script is omitted if today's version of it has all of its commands and files.
 func TestReleasedScripts(t *testing.T) {
 	root := os.Getenv("KARASU_RELEASED")
 	if root == "" {
@@ -61,34 +61,32 @@ func TestReleasedScripts(t *testing.T) {
 		t.Fatalf("found the releases %q: %v", sources, err)
 	}
 	versionOf := func(source string) string { return filepath.Base(filepath.Dir(source)) }
-	slices.SortFunc(sources, func(a, b string) int { return clitest.CompareVersions(versionOf(a), versionOf(b)) })
+	latest := slices.MaxFunc(sources, func(a, b string) int { return clitest.CompareVersions(versionOf(a), versionOf(b)) })
 	covered := map[string]bool{}
 	uncoveredScripts(t, "../../../..", covered) // TestScripts runs these
-	for _, source := range slices.Backward(clitest.ChooseReleases(sources)) {
-		dir, scripts := t.TempDir(), uncoveredScripts(t, source, covered)
-		for name, script := range scripts {
-			commands := withExceptions(name, commandsOf(script), string(exceptions))
-			script.Comment = []byte(strings.Join(commands, "\n") + "\n")
-			if err := os.WriteFile(filepath.Join(dir, name), txtar.Format(script), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		params := scriptParams(dir, source)
-		params.Cmds["try"] = func(ts *testscript.TestScript, _ bool, args []string) { _ = ts.Exec(args[0], args[1:]...) }
-		params.Cmds["until"] = untilOrLater
-		if len(scripts) > 0 {
-			t.Run(versionOf(source), func(t *testing.T) { testscript.Run(t, params) })
+	dir, scripts := t.TempDir(), uncoveredScripts(t, latest, covered)
+	if len(scripts) == 0 {
+		return
+	}
+	for name, script := range scripts {
+		commands := withExceptions(name, commandsOf(script), string(exceptions))
+		script.Comment = []byte(strings.Join(commands, "\n") + "\n")
+		if err := os.WriteFile(filepath.Join(dir, name), txtar.Format(script), 0o600); err != nil {
+			t.Fatal(err)
 		}
 	}
+	params := scriptParams(dir, latest)
+	params.Cmds["try"] = func(ts *testscript.TestScript, _ bool, args []string) { _ = ts.Exec(args[0], args[1:]...) }
+	params.Cmds["until"] = untilOrLater
+	testscript.Run(t, params)
 }
 
 // uncoveredScripts returns those of a source tree that have a succeeding command or an input that is not yet covered.
 func uncoveredScripts(t *testing.T, source string, covered map[string]bool) map[string]*txtar.Archive {
 	t.Helper()
 	files, _ := filepath.Glob(filepath.Join(source, "cmd/karasu/internal/cli/testdata/*.txtar"))
-	first, _ := filepath.Glob(filepath.Join(source, "cmd/karasu/testdata/*.txtar"))
 	scripts := map[string]*txtar.Archive{}
-	for _, file := range append(files, first...) {
+	for _, file := range files {
 		script, err := txtar.ParseFile(file)
 		if err != nil {
 			t.Fatal(err)
