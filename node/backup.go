@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/backup"
+	"github.com/karasu-project/karasu/node/migration"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -21,13 +22,12 @@ const backupChunk = 256 << 10
 // is as it was at one moment, the commons somewhat later: what is shared of runs that came
 // in between is withdrawn after a restore, as the runs are not there.
 func (a *App) Backup(ctx context.Context, send func(*karasuv1.BackupResponse) error) error {
-	// The backup holds config.toml as it is on disk, which may name other files than at the start.
-	onDisk, err := config.Load(a.home)
+	onDisk, err := loadForBackup(a.home)
 	if err != nil {
-		return fmt.Errorf("a backup with this configuration could not be restored: %w", err)
+		return err
 	}
 	out := &chunkWriter{send: send, sum: sha256.New()}
-	err = a.writeBackup(ctx, out, a.home.ConfiguredFiles(onDisk), a.private.Backup)
+	err = a.writeBackup(ctx, out, migration.BackupRequest{Private: a.private.Backup})
 	if err == nil {
 		err = out.flush()
 	}
@@ -41,15 +41,31 @@ func (a *App) Backup(ctx context.Context, send func(*karasuv1.BackupResponse) er
 	})
 }
 
-func (a *App) writeBackup(ctx context.Context, w io.Writer, configured []backup.File, private func(context.Context, io.Writer) error) error {
+// loadForBackup reads config.toml as a backup holds it. It may name other files than at the node's start.
+func loadForBackup(home config.Home) (config.Config, error) {
+	onDisk, err := config.Load(home)
+	if err != nil {
+		return onDisk, fmt.Errorf("a backup with this configuration could not be restored: %w", err)
+	}
+	return onDisk, nil
+}
+
+func (a *App) writeBackup(ctx context.Context, w io.Writer, r migration.BackupRequest) error {
+	onDisk, err := loadForBackup(a.home)
+	if err != nil {
+		return err
+	}
 	files, err := a.home.BackupFiles()
 	if err != nil {
 		return err
 	}
+	if !r.OmitsConfiguredFiles {
+		files = append(files, a.home.ConfiguredFiles(onDisk)...)
+	}
 	manifest := backup.Manifest{
 		Version: a.options.Version, Created: time.Now(), Organisation: a.config.Organisation, PeerID: a.signer.Host().String(),
 	}
-	return backup.Write(ctx, w, backup.Source{Manifest: manifest, Files: append(files, configured...), Private: private, Commons: a.commons.Backup})
+	return backup.Write(ctx, w, backup.Source{Manifest: manifest, Files: files, Private: r.Private, Commons: a.commons.Backup})
 }
 
 // chunkWriter sends what is written in chunks.

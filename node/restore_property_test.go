@@ -91,7 +91,7 @@ func homeContents(t *testing.T, home config.Home) (contents []any) {
 		}
 		contents = append(contents, v)
 	}
-	p, err := private.Open(t.Context(), home.PrivateDir(), private.Options{}, nil)
+	p, err := private.Open(home.PrivateDir(), private.Options{})
 	add("private", err)
 	add(p.Runs(t.Context(), private.Filter{}))
 	add(p.CountRuns(t.Context()))

@@ -239,7 +239,7 @@ func TestSiteApprovalOfAnEarlierRelease(t *testing.T) {
 	s.user("ada").imports(curve(w, isFlat, fiveSizes))
 	s.approve("user:ada/md")
 	s.stop()
-	db, err := private.Open(t.Context(), s.home.PrivateDir(), private.Options{}, nil)
+	db, err := private.Open(s.home.PrivateDir(), private.Options{})
 	s.check(err)
 	approvals, err := db.Approvals(t.Context())
 	s.check(err)

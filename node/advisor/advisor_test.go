@@ -27,7 +27,7 @@ type fixture struct {
 // newFixture opens one; change may replace some of the options.
 func newFixture(t testing.TB, change ...func(*advisor.Options)) fixture {
 	t.Helper()
-	runs, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	runs, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

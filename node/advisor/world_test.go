@@ -233,7 +233,7 @@ func (w world) ask() *karasuv1.SearchSettings { return proto.CloneOf(w.question)
 // open returns an advisor that knows the world.
 func (w world) open(t testing.TB, change ...func(*advisor.Options)) fixture {
 	t.Helper()
-	db := succeeded(private.Open(t.Context(), t.TempDir(), private.Options{}, nil))
+	db := succeeded(private.Open(t.TempDir(), private.Options{}))
 	now := afterHistory
 	o := advisor.Options{
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} },

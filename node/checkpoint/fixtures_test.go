@@ -49,7 +49,7 @@ func chain(n int, scale float64) model.Execution {
 
 func store(t testing.TB, executions ...model.Execution) *private.DB {
 	t.Helper()
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ func (cacheOnly) EachExecutionOf(context.Context, private.Filter, func(private.S
 }
 
 func TestIndexSurvivesARestart(t *testing.T) {
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -91,7 +91,7 @@ func readLog(t *testing.T, dir, name string) *model.Execution {
 func adviseLog(t *testing.T, dir, name string) *karasuv1.AdviseCheckpointResponse {
 	t.Helper()
 	e := readLog(t, dir, name)
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

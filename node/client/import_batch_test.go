@@ -39,7 +39,7 @@ func TestImportRequests(t *testing.T) {
 		n, least int
 	}{{"small", small, ImportBatch + 1, 2}, {"long names", named, 1000, 2}, {"long arguments", large, 100, 2}} {
 		t.Run(c.name, func(t *testing.T) {
-			db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+			db, err := private.Open(t.TempDir(), private.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

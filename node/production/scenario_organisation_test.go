@@ -53,7 +53,7 @@ type organisation struct {
 
 func newOrganisation(t testing.TB) *organisation {
 	o := &organisation{ctx: t.Context(), now: time.Date(2026, 1, 4, 2, 0, 0, 0, time.UTC), received: &received{}}
-	o.db = must(private.Open(t.Context(), t.TempDir(), private.Options{}, nil))
+	o.db = must(private.Open(t.TempDir(), private.Options{}))
 	o.advisor = must(advisor.New(advisor.Options{
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(o.db), Commons: o.received, RuntimeModels: noRuntimeModels{},
 		Catalog: catalog.Builtin(), Lookup: lookup, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)),

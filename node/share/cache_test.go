@@ -12,7 +12,7 @@ import (
 // After a restart, a publisher that uses the cache must produce the same records as a publisher without a
 // cache.
 func TestRestartReadsOnlyWhatChanged(t *testing.T) {
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,9 @@
 package private
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/karasu-project/karasu/store/internal/kv"
@@ -15,13 +15,13 @@ var ErrBackup = kv.ErrBackup
 // Backup writes all that the database holds at one moment, while it is in use.
 func (d *DB) Backup(ctx context.Context, w io.Writer) error { return d.kv.Backup(ctx, w) }
 
-// NeedsMigration reports whether opening the database in dir makes it unreadable for the version
-// that wrote it.
-func NeedsMigration(dir string) bool { return kv.Older(dir, kind) != "" }
-
 // BackupDir is [DB.Backup] for a closed database. It does not migrate it.
 func BackupDir(ctx context.Context, dir string, opts Options, w io.Writer) error {
-	k, err := kv.Open(dir, cmp.Or(kv.Older(dir, kind), kind), kv.Options{Logger: opts.Logger})
+	label := kind
+	if format := OlderFormat(dir); format > 0 {
+		label = fmt.Sprintf("private/%d", format)
+	}
+	k, err := kv.Open(dir, label, kv.Options{Logger: opts.Logger})
 	if err != nil {
 		return err
 	}

@@ -11,12 +11,12 @@ import (
 
 func TestCache(t *testing.T) {
 	dir, run := t.TempDir(), randomRun(rand.New(rand.NewPCG(1, 1)))
-	db, err := Open(t.Context(), dir, Options{}, nil)
+	db, err := Open(dir, Options{})
 	must(t, err)
 	restart := func() {
 		must(t, db.Close())
 		checkSound(t, dir)
-		db, err = Open(t.Context(), dir, Options{}, nil)
+		db, err = Open(dir, Options{})
 		must(t, err)
 	}
 	_, _, err = db.AddRuns(t.Context(), []model.Run{run})
@@ -53,7 +53,7 @@ func TestCache(t *testing.T) {
 // Job records and inherited pseudonyms share the cache's prefix, but cannot be computed again.
 func TestTheCacheNeverDropsJobRecords(t *testing.T) {
 	dir, run := t.TempDir(), randomRun(rand.New(rand.NewPCG(1, 1)))
-	db, err := Open(t.Context(), dir, Options{}, nil)
+	db, err := Open(dir, Options{})
 	must(t, err)
 	runs := make([]model.Run, indexBatch/int(cacheKinds)+2) // their results overflow the pending ones
 	for i := range runs {
@@ -70,7 +70,7 @@ func TestTheCacheNeverDropsJobRecords(t *testing.T) {
 		t.Helper()
 		must(t, db.Close())
 		checkSound(t, dir)
-		db, err = Open(t.Context(), dir, Options{}, nil)
+		db, err = Open(dir, Options{})
 		must(t, err)
 		if len(db.JobRecord("new").GetVersions()) != 1 || db.jobs.pseudonym(idOf(runs[0].Workload)) != "inherited" {
 			t.Fatalf("%s has dropped the job's record or its pseudonym", event)

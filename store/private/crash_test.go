@@ -61,7 +61,7 @@ func TestKilledWhileWriting(t *testing.T) {
 const batchSize = 7
 
 func writeUntilKilled(t *testing.T, dir string) {
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

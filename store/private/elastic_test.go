@@ -36,7 +36,7 @@ func elasticJobs(t *testing.T, db *private.DB, finished bool) []string {
 // those that are forgotten.
 func TestElasticJobs(t *testing.T) {
 	dir := t.TempDir()
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestElasticJobsBounds(t *testing.T) {
 // TestElasticDecisions: they add up, the oldest are forgotten, and none outlives its job.
 func TestElasticDecisions(t *testing.T) {
 	dir := t.TempDir()
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func asEarlierImporter(t *testing.T, db *DB) {
 
 func emptyDB(t *testing.T) *DB {
 	t.Helper()
-	db, err := Open(t.Context(), t.TempDir(), Options{}, nil)
+	db, err := Open(t.TempDir(), Options{})
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	return db

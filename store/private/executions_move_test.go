@@ -15,7 +15,7 @@ func TestExecutionsOfEarlierReleasesStayFixed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := Open(t.Context(), t.TempDir(), Options{}, nil)
+	db, err := Open(t.TempDir(), Options{})
 	must(err)
 	t.Cleanup(func() { must(db.Close()) })
 	e := modeltest.Executions(1, "orders", 1)[0]

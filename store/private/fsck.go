@@ -84,6 +84,10 @@ func Fsck(ctx context.Context, dir string) (*Report, error) {
 			if _, err := pack.decodeElastic(key, payload); err != nil {
 				r.Problemf("%v", err)
 			}
+		case migrationKey[0]:
+			if _, err := decodeMigrationState(payload); err != nil {
+				r.Problemf("%v", err)
+			}
 		case secretKey[0]:
 			if string(key) != secretKey || len(payload) != SecretSize {
 				r.Problemf("secret of %d bytes under key %q", len(payload), key)

@@ -79,7 +79,7 @@ func TestFsckFindsInconsistencies(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			db, err := Open(t.Context(), dir, Options{}, nil)
+			db, err := Open(dir, Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

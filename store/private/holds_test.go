@@ -7,7 +7,7 @@ import (
 )
 
 func TestHoldsAreCompleteUntilAnEarlierReleaseRuns(t *testing.T) {
-	db, err := Open(t.Context(), t.TempDir(), Options{}, nil)
+	db, err := Open(t.TempDir(), Options{})
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	name := func() error { return db.SetNamedBy("rules") }

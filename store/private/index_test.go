@@ -114,7 +114,7 @@ func TestIndexesAgreeWithAFullScan(t *testing.T) {
 		return &r
 	}
 	for range 3 {
-		db, err := Open(t.Context(), dir, Options{}, nil)
+		db, err := Open(dir, Options{})
 		must(t, err)
 		for range 20 {
 			imported := randomRun(rng)
@@ -138,7 +138,7 @@ func TestIndexesAgreeWithAFullScan(t *testing.T) {
 
 func TestRevisionsFollowChanges(t *testing.T) {
 	dir := t.TempDir()
-	db, err := Open(t.Context(), dir, Options{}, nil)
+	db, err := Open(dir, Options{})
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
 	put := func(n int, events int64) []Job {
@@ -153,7 +153,7 @@ func TestRevisionsFollowChanges(t *testing.T) {
 	put(0, 1)
 	before := put(1, 1)
 	must(t, db.Close())
-	db, err = Open(t.Context(), dir, Options{}, nil)
+	db, err = Open(dir, Options{})
 	must(t, err)
 	if after := put(1, 1); !slices.Equal(before, after) || db.unsavedRuns.Load() != 0 {
 		t.Errorf("after a restart and a repeated import: %v, want %v; %d runs read", after, before, db.unsavedRuns.Load())

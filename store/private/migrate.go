@@ -24,9 +24,10 @@ func legacyKeys(r model.Run, id []byte) (byTopic, byJob []byte) {
 	return key(legacyTopicPrefix, r.Workload.Topic().String()), key(legacyJobPrefix, r.Workload.Job)
 }
 
-// migrate replaces the indexes of format 1, leaving runs and executions untouched. Every
-// batch commits together with its cursor, so an interrupted migration resumes.
-func (d *DB) migrate(ctx context.Context, progress func(done, total int)) error {
+// MigrateIndexes replaces the indexes of format 1, leaving runs and executions untouched. Every batch commits together
+// with its cursor, so an interrupted call resumes. progress receives the number of runs and executions that are indexed.
+func (d *DB) MigrateIndexes(ctx context.Context, progress func(done, total int)) error {
+	defer d.detectUpgrade() // it depends on the count of executions
 	total := 0
 	for first := true; ; first = false {
 		runs, _, state := d.table.counts()
@@ -41,7 +42,7 @@ func (d *DB) migrate(ctx context.Context, progress func(done, total int)) error 
 				return err
 			}
 		}
-		if done := runs + int(state.executions); progress != nil && total > 0 && (done < total || state.cursor == "") {
+		if done := runs + int(state.executions); total > 0 && (done < total || state.cursor == "") {
 			progress(done, total)
 		}
 		if state.cursor == "" {

@@ -45,10 +45,22 @@ func writeFormat1(t *testing.T, dir string) *bytes.Buffer {
 	return &backup
 }
 
+func migrateIndexes(ctx context.Context, dir string, progress func(done, total int)) error {
+	db, err := Open(dir, Options{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.MigrateIndexes(ctx, progress), db.Close())
+}
+
 func checkMigrated(t *testing.T, dir string) {
 	t.Helper()
-	db, err := Open(t.Context(), dir, Options{}, nil)
+	db, err := Open(dir, Options{})
 	must(t, err)
+	must(t, db.MigrateIndexes(t.Context(), func(int, int) {}))
+	if !db.Upgraded() {
+		t.Error("the indexed executions are not named again")
+	}
 	checkQueries(t, db, 1000)
 	if c, err := db.Counts(t.Context()); err != nil || c != (Counts{Runs: legacyRuns, Workloads: 12, Executions: legacyExecutions, Unmatched: 2}) {
 		t.Errorf("%+v, %v", c, err)
@@ -68,7 +80,7 @@ func TestMigrationOfARestoredBackupResumes(t *testing.T) {
 		checkSound(t, dir)
 		ctx, cancel := context.WithCancel(t.Context())
 		calls := 0
-		_, err := Open(ctx, dir, Options{}, func(done, _ int) {
+		err := migrateIndexes(ctx, dir, func(done, _ int) {
 			if calls++; calls == 1 {
 				starts = append(starts, done)
 			} else {
@@ -89,7 +101,7 @@ func TestMigrationOfARestoredBackupResumes(t *testing.T) {
 func TestKilledWhileMigrating(t *testing.T) {
 	if dir := crash.Dir(); dir != "" {
 		calls := 0
-		_, err := Open(t.Context(), dir, Options{}, func(int, int) {
+		err := migrateIndexes(t.Context(), dir, func(int, int) {
 			crash.Ack("progress")
 			if calls++; calls == 2 {
 				time.Sleep(time.Minute) // leave work for the next process

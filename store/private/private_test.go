@@ -24,7 +24,7 @@ import (
 
 func open(t *testing.T, dir string) *private.DB {
 	t.Helper()
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +325,7 @@ func TestSubscribe(t *testing.T) {
 func TestSecondOpenerIsRefused(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new", "private")
 	db := open(t, dir)
-	_, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	_, err := private.Open(dir, private.Options{})
 	if want := fmt.Sprintf("store: %s is in use by another process", dir); !errors.Is(err, private.ErrInUse) || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

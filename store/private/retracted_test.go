@@ -11,7 +11,7 @@ import (
 
 func TestRetracted(t *testing.T) {
 	dir := t.TempDir()
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestRetracted(t *testing.T) {
 	if err != nil || len(report.Problems) > 0 {
 		t.Errorf("fsck: %+v, %v", report, err)
 	}
-	if db, err = private.Open(t.Context(), dir, private.Options{}, nil); err != nil {
+	if db, err = private.Open(dir, private.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	got, err := db.Retracted(t.Context())

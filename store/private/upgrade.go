@@ -17,7 +17,7 @@ import (
 // yet called [DB.SetNamedBy].
 func (d *DB) Upgraded() bool { return d.upgraded.Load() }
 
-// detectUpgrade runs once, when the database is opened.
+// detectUpgrade runs when the database is opened, before this program has named an execution.
 func (d *DB) detectUpgrade() {
 	_, _, state := d.table.counts()
 	sameProgram := bytes.HasPrefix(d.cachedValue([]byte{cachePrefix}), d.cache.program[:])

@@ -32,13 +32,13 @@ func autoNamed(r *model.Run) { r.AutoNamed = true }
 func reopened(t *testing.T, name Namer, prepare func(*DB)) (*DB, string) {
 	t.Helper()
 	dir := t.TempDir()
-	db, err := Open(t.Context(), dir, Options{}, nil)
+	db, err := Open(dir, Options{})
 	must(t, err)
 	_, err = db.PutExecution(t.Context(), testExecution(1), Hints{}, name)
 	must(t, err)
 	prepare(db)
 	must(t, db.Close())
-	db, err = Open(t.Context(), dir, Options{}, nil)
+	db, err = Open(dir, Options{})
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	return db, dir

@@ -44,7 +44,7 @@ func must[T any](value T, err error) T {
 
 // newHome opens the private store. Runs that are stored before [home.start] are those of an earlier release.
 func newHome(t *testing.T) *home {
-	db := must(private.Open(t.Context(), t.TempDir(), private.Options{}, nil))
+	db := must(private.Open(t.TempDir(), private.Options{}))
 	t.Cleanup(func() { _ = db.Close() })
 	return &home{T: t, db: db}
 }

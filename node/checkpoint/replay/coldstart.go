@@ -77,7 +77,7 @@ func withAdvisor(ctx context.Context, stored []model.Execution, use func(*checkp
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	db, err := private.Open(ctx, dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		return err
 	}

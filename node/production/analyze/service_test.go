@@ -37,7 +37,7 @@ func must(tb testing.TB, err error) {
 
 func openStore(tb testing.TB) *private.DB {
 	tb.Helper()
-	db, err := private.Open(tb.Context(), tb.TempDir(), private.Options{}, nil)
+	db, err := private.Open(tb.TempDir(), private.Options{})
 	must(tb, err)
 	tb.Cleanup(func() { must(tb, db.Close()) })
 	return db

@@ -46,7 +46,7 @@ func newDailyOn(t testing.TB, machines *catalog.Catalog) *daily {
 	d := &daily{t: t, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), factor: 1, request: &karasuv1.BeginRunRequest{
 		Job: "orders", TargetSeconds: 1200, Baseline: &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: 32},
 	}}
-	db, shared := must(private.Open(t.Context(), t.TempDir(), private.Options{}, nil)), must(commons.OpenDB(t.TempDir(), commons.Options{}))
+	db, shared := must(private.Open(t.TempDir(), private.Options{})), must(commons.OpenDB(t.TempDir(), commons.Options{}))
 	a := must(advisor.New(advisor.Options{
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(db), Commons: shared, RuntimeModels: commons.NewRuntimeModels(shared),
 		Catalog: machines, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)), Join: func(context.Context, model.Topic) {}, Now: func() time.Time { return d.now },

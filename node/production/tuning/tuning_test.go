@@ -340,7 +340,7 @@ func TestStateSurvivesABackup(t *testing.T) {
 	if r := must(private.Fsck(t.Context(), dir)); !r.OK() {
 		t.Fatal(r)
 	}
-	db := must(private.Open(t.Context(), dir, private.Options{}, nil))
+	db := must(private.Open(dir, private.Options{}))
 	defer func() { _ = db.Close() }()
 	if got := must(db.GetTuning(t.Context(), "orders")); !proto.Equal(got, must(d.db.GetTuning(t.Context(), "orders"))) {
 		t.Error(got)

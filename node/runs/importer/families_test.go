@@ -27,7 +27,7 @@ type namingHome struct {
 func newNamingHome(t *testing.T) namingHome {
 	t.Helper()
 	h := namingHome{T: t}
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	h.must(err)
 	t.Cleanup(func() { h.must(db.Close()) })
 	var cfg config.Config

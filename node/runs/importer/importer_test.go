@@ -21,7 +21,7 @@ func TestStartRenamesOnlyAfterAChange(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	must(err)
 	t.Cleanup(func() { must(db.Close()) })
 	var cfg config.Config

@@ -56,7 +56,7 @@ type scanningJob struct {
 
 func newScanningJob(t *testing.T) *scanningJob {
 	t.Helper()
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

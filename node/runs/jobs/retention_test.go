@@ -20,7 +20,7 @@ func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	ok(err)
 	defer func() { ok(db.Close()) }()
 	// series returns n runs, newest first; ages are in days.

@@ -25,7 +25,7 @@ type fleet struct {
 
 func newFleet(b *testing.B, n int) *fleet {
 	b.Helper()
-	db, err := private.Open(b.Context(), b.TempDir(), private.Options{}, nil)
+	db, err := private.Open(b.TempDir(), private.Options{})
 	if err != nil {
 		b.Fatal(err)
 	}

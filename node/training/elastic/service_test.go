@@ -53,7 +53,7 @@ func (f *failingStore) FinishElasticJob(ctx context.Context, at time.Time, j pri
 
 func openDB(t *testing.T, dir string) *private.DB {
 	t.Helper()
-	db, err := private.Open(t.Context(), dir, private.Options{}, nil)
+	db, err := private.Open(dir, private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -121,10 +121,13 @@ func readable(got, want string) bool {
 	return got == want || gotName == wantName && err1 == nil && err2 == nil && 1 <= g && g < w
 }
 
-// Older returns the kind of the database in dir if it is an earlier version of kind, or else "".
-func Older(dir, kind string) string {
-	if got, _, err := readFormat(dir); err == nil && got != kind && readable(got, kind) {
-		return got
+// OlderVersion returns the version of the database in dir if that is an earlier one of kind, or else 0.
+func OlderVersion(dir, kind string) int {
+	got, _, err := readFormat(dir)
+	if err != nil || got == kind || !readable(got, kind) {
+		return 0
 	}
-	return ""
+	_, text, _ := strings.Cut(got, "/")
+	version, _ := strconv.Atoi(text) // readable has parsed it
+	return version
 }

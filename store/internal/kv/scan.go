@@ -43,3 +43,11 @@ func (t *Txn) Scan(r Range, fn func(key, payload []byte) error) error {
 	}
 	return nil
 }
+
+// IsEmpty reports whether the database has no key but those of this package.
+func (t *Txn) IsEmpty() bool {
+	it := t.t.NewIterator(badger.IteratorOptions{})
+	defer it.Close()
+	it.Seek([]byte{1})
+	return !it.Valid()
+}

@@ -86,7 +86,7 @@ func decidingDaemon(t *testing.T, steps ...string) (env func(string) string, d *
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := private.Open(t.Context(), t.TempDir(), private.Options{}, nil)
+	db, err := private.Open(t.TempDir(), private.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func withDaemon[T any](ctx context.Context, received published, use func(*daemon
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	d := &daemon{received: received}
-	if d.db, err = private.Open(ctx, filepath.Join(dir, "private"), private.Options{}, nil); err != nil {
+	if d.db, err = private.Open(filepath.Join(dir, "private"), private.Options{}); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.db.Close()) }()
