@@ -258,7 +258,7 @@ func Load(h Home) (Config, error) {
 	c := Default("")
 	meta, err := toml.Decode(string(raw), &c)
 	if err != nil {
-		return Config{}, fmt.Errorf("%w: %s%s", ErrConfig, path, tomlProblem(err))
+		return Config{}, fmt.Errorf("%w: %s%s", ErrConfig, path, tomlProblem(meta, err))
 	}
 	if unknown := meta.Undecoded(); len(unknown) > 0 {
 		return Config{}, fmt.Errorf("%w: %s%s: unknown key %q", ErrConfig, path, unknownLine(raw, unknown[0]), unknown[0].String())
@@ -266,7 +266,7 @@ func Load(h Home) (Config, error) {
 	c.Network.PinsDefaultPort = meta.IsDefined("network", "listen") && slices.Equal(c.Network.Listen, DefaultListen())
 	c.Share.StatesValidFor = slices.ContainsFunc(meta.Keys(), func(k toml.Key) bool { return strings.EqualFold(k.String(), "share.valid_for") })
 	if c.Share.Declined, err = declinedKeys(raw); err != nil {
-		return Config{}, fmt.Errorf("%w: %s%s", ErrConfig, path, tomlProblem(err))
+		return Config{}, fmt.Errorf("%w: %s%s", ErrConfig, path, tomlProblem(meta, err))
 	}
 	if err := h.applyDecisions(&c); err != nil {
 		return Config{}, fmt.Errorf("%w: %w", ErrConfig, err)

@@ -26,6 +26,10 @@ func TestConfigOfWorkloadsAndWatches(t *testing.T) {
 		{"machine type", "[[watch]]\nkind = 'spark'\npath = 'x'\nmachine_type = 'a b'", `:5: [[watch]] 1: machine_type may contain only`},
 		{"not a list", "[workload]\nname = 'x'", "workload must be"},
 		{"wrong type", "[[workload]]\nname = 5", "workload.name must be a quoted string"},
+		{"wrong type in the first", "[[watch]]\npath = 3\n[[watch]]\npath = '/logs'", "config.toml: watch.path must be a quoted string"},
+		{"wrong type in a nested list", "[[share.topic]]\npattern = 3\n[[share.topic]]\npattern = '*/*/*'", "config.toml: share.topic.pattern must be"},
+		{"bad value in the first", "[[watch]]\nrescan = 'soon'\n[[watch]]\nrescan = '5s'", "config.toml: watch.rescan"},
+		{"syntax in the first", "[[watch]]\npath = /logs\n[[watch]]\npath = '/logs'", "config.toml:3: "},
 	} {
 		text := "organisation = 'acme'\n" + c.text
 		if err := os.WriteFile(h.ConfigFile(), []byte(text), 0o600); err != nil {

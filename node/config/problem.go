@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/BurntSushi/toml"
@@ -19,14 +20,14 @@ var (
 )
 
 // tomlProblem says what is wrong with a file, for after its name: ":3: share.policy
-// must be ...".
-func tomlProblem(err error) string {
+// must be ...". The metadata is that of the failed decoding, and may be empty.
+func tomlProblem(meta toml.MetaData, err error) string {
 	text := err.Error()
 	if m := tomlType.FindStringSubmatch(text); m != nil {
-		return fmt.Sprintf(":%s: %s must be %s, not %s", m[1], m[2], tomlKind(m[4]), tomlKind(m[3]))
+		return fmt.Sprintf("%s: %s must be %s, not %s", lineOfKey(meta, m[2], m[1]), m[2], tomlKind(m[4]), tomlKind(m[3]))
 	}
 	if m := tomlTable.FindStringSubmatch(text); m != nil {
-		return fmt.Sprintf(":%s: %s must be %s, not %s", m[1], m[2], tomlKind(m[3]), tomlKind(m[4]))
+		return fmt.Sprintf("%s: %s must be %s, not %s", lineOfKey(meta, m[2], m[1]), m[2], tomlKind(m[3]), tomlKind(m[4]))
 	}
 	var parse toml.ParseError
 	if !errors.As(err, &parse) {
@@ -37,10 +38,26 @@ func tomlProblem(err error) string {
 	if m := slogLevel.FindStringSubmatch(problem); m != nil {
 		problem = fmt.Sprintf("must be DEBUG, INFO, WARN or ERROR: %s", m[1])
 	}
-	if strings.HasPrefix(problem, "must ") {
+	line := lineOfKey(meta, parse.LastKey, strconv.Itoa(parse.Position.Line))
+	switch {
+	case strings.HasPrefix(problem, "must "):
 		problem = parse.LastKey + " " + problem
+	case line == "":
+		problem = parse.LastKey + ": " + problem
 	}
-	return fmt.Sprintf(":%d: %s", parse.Position.Line, problem)
+	return line + ": " + problem
+}
+
+// lineOfKey returns the line that the library reports for a key, as ":3". It returns "" for a key in a list
+// of tables, because the library knows only its line in the last table, which may be valid.
+func lineOfKey(meta toml.MetaData, key, reported string) string {
+	parts := strings.Split(key, ".")
+	for n := 1; n < len(parts); n++ {
+		if isList := strings.HasPrefix(meta.Type(parts[:n]...), "Array"); isList {
+			return ""
+		}
+	}
+	return ":" + reported
 }
 
 // tomlKind names a type of Go's as the file's author knows it.

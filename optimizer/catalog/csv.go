@@ -110,11 +110,16 @@ func parseRecord(name string, line int, separator rune, columns, record []string
 	r := row{where: func(string) string { return fmt.Sprintf("%s:%d", name, line) }}
 	numbers := map[string]**float64{fieldVCPUs: &r.vcpus, fieldMemory: &r.memory, fieldGPUs: &r.gpus, fieldPrice: &r.price, fieldIdle: &r.idle, fieldFull: &r.full}
 	for i, field := range columns {
+		if field == "" {
+			continue
+		}
 		v := strings.TrimSpace(record[i])
+		if err := delimited.CheckCell(v); err != nil {
+			return r, r.fieldError(field, "%v", err)
+		}
 		switch {
 		case v == "" && (field == fieldCloud || field == fieldName):
 			return r, r.fieldError(field, "is missing")
-		case field == "":
 		case field == fieldCloud:
 			r.cloud = v
 		case field == fieldName:

@@ -88,6 +88,7 @@ func TestLoadErrors(t *testing.T) {
 	}
 	header := "cloud,machine_type,vcpus,memory_gib,usd_per_hour,price_date,idle_watts,full_watts\n"
 	for _, tt := range []struct{ name, file, content, says string }{
+		{"legacy code page", "f.csv", header + "lab,gro\xdf,4,8,,,,\n", `f.csv:2: machine_type: is not valid UTF-8: "gro\xdf"; save the file as CSV UTF-8`},
 		{"price zero", "f.toml", row("usd_per_hour = 0.0"), "f.toml:6: usd_per_hour: must be above 0"},
 		{"price zero, integer", "f.toml", row("usd_per_hour = 0"), "f.toml:6: usd_per_hour: must be above 0"},
 		{"price negative", "f.toml", row("usd_per_hour = -1.5"), "f.toml:6: usd_per_hour:"},
@@ -165,6 +166,7 @@ func FuzzParse(f *testing.F) {
 func TestLoadSpreadsheetExports(t *testing.T) {
 	for _, text := range []string{
 		"cloud;machine_type;vcpus;memory_gib;usd_per_hour\nlab;rack-a;32;128;1.25\n;;;;\n",
+		"cloud,machine_type,vcpus,memory_gib,usd_per_hour,comment\nlab,rack-a,32,128,1.25,gro\xdf\n",
 		"Our racks;;\r\n\r\nCloud;Machine Type;vCPUs;Memory (GiB);USD per hour;\r\nlab;rack-a;32;131072 MiB;1,250;\r\n",
 		"cloud\tmachine_type\tgpus\tvcpus\tmemory_gib\tusd_per_hour\tidle_watts\nlab\track-a\t\t32\t128\t$1.25\tNA\n",
 	} {
