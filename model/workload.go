@@ -196,3 +196,8 @@ func Clip(s string) string {
 	}
 	return strings.ToValidUTF8(s[:limit], "") + "..."
 }
+
+// Workload returns a workload that has only the topic's labels.
+func (t Topic) Workload() Workload {
+	return Workload{Infrastructure: t.Infrastructure, Framework: t.Framework, Algorithm: t.Algorithm}
+}

@@ -42,7 +42,7 @@ func (a *App) newCircle() (*membership.Circle, error) {
 	c, err := membership.New(membership.Options{
 		Name: a.config.Circle.Name, Founding: founding, Named: named, Trusted: trusted, AppointmentFile: a.home.AppointmentsFile(),
 		Signer: a.signer, Organisation: a.config.Organisation, Store: a.commons, Logger: a.logger,
-		Publish: func(ctx context.Context, records []*commons.Record) error { return a.exchange.PublishAll(ctx, records) },
+		Publish: func(ctx context.Context, records []*commons.Record) error { return a.exchange.Publish(ctx, records) },
 		Changed: a.circleChanged, Held: a.hold.Active,
 	})
 	if err != nil {

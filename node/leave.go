@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/network/exchange"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -22,7 +23,7 @@ const (
 func (a *App) deliverRetractions(ctx context.Context) []*karasuv1.RetractionReceipt {
 	ctx, cancel := context.WithTimeout(ctx, receiptWait)
 	defer cancel()
-	deliveries := a.exchange.Deliver(ctx, a.commons.OwnRetractions())
+	deliveries := a.exchange.Deliver(ctx, a.commons.OwnRetractions(), exchange.AllPeers)
 	if len(deliveries) == 0 {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (a *App) wasRestored() bool { return a.commons.SigningRevision(1) > 1 }
 func (a *App) deliverBeforeStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastDeliveryWait)
 	defer cancel()
-	a.exchange.Deliver(ctx, a.pendingRetractions())
+	a.exchange.Deliver(ctx, a.pendingRetractions(), exchange.AllPeers)
 	if n := len(a.pendingRetractions()); n > 0 {
 		a.logger.WarnContext(ctx, "no peer has confirmed some retractions; start the daemon again to deliver them", "retractions", n)
 	}

@@ -142,7 +142,7 @@ func TestNothingPrivateLeaves(t *testing.T) {
 	search := &karasuv1.SearchSettings{Workload: wire.FromWorkload(model.Workload{
 		Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sort", Job: "nightlyrevenue-sort", Dataset: "customerledger",
 	})}
-	if _, err := author.Advisor().Start(t.Context(), search); err != nil {
+	if _, err := author.Advisor().StartSearch(t.Context(), &karasuv1.StartSearchRequest{Settings: search}); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 3 {

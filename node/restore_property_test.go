@@ -48,7 +48,7 @@ func TestRestoredHomeEqualsOriginal(t *testing.T) {
 func useAtRandom(t *testing.T, app *node.App, rng *rand.Rand) {
 	t.Helper()
 	ctx := t.Context()
-	_, err := app.Advisor().Start(ctx, &karasuv1.SearchSettings{Workload: wire.FromRun(pagerankRuns()[0]).GetWorkload(), Method: "random"})
+	_, err := app.Advisor().StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{Workload: wire.FromRun(pagerankRuns()[0]).GetWorkload(), Method: "random"}})
 	retracted := false
 	for step := 0; step < 25 && err == nil; step++ {
 		runs := pagerankRuns()

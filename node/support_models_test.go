@@ -55,10 +55,10 @@ func TestSupportModelsCountOnceWithOrWithoutSummaries(t *testing.T) {
 		t.Run(string(mode), func(t *testing.T) {
 			a := readerOf(t, runs, records, func(_ *config.Home, c *config.Config) { c.Share.Policy = mode }).Advisor()
 			for _, solo := range []bool{true, false} {
-				state, err := a.Start(t.Context(), &karasuv1.SearchSettings{
+				state, err := a.StartSearch(t.Context(), &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{
 					Workload:     &karasuv1.Workload{Infrastructure: kmeans.Infrastructure, Framework: kmeans.Framework, Algorithm: kmeans.Algorithm, Job: fmt.Sprint("solo-", solo)},
 					MachineTypes: []string{"c5.xlarge", "m5.xlarge", "r5.xlarge"}, ScaleOuts: []uint32{4, 8, 16}, Solo: solo,
-				})
+				}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -66,7 +66,7 @@ func TestSupportModelsCountOnceWithOrWithoutSummaries(t *testing.T) {
 					t.Errorf("solo %t: the first run is on %s, and only the peer knows that r5.xlarge is cheapest", solo, first)
 				}
 			}
-			related, err := a.Related(t.Context(), kmeans)
+			related, err := a.Related(t.Context(), kmeans.Workload())
 			if err != nil || len(related) != 1 || len(related[0].Summary.Points) != 9 {
 				t.Fatalf("%d related jobs, want one with 9 configurations: %v", len(related), err)
 			}

@@ -26,7 +26,8 @@ const (
 	FewRuns Omission = "few_runs"
 )
 
-// MeasuredCurve returns ln(runtime in seconds) for the configurations that the runs can compare.
+// Measure returns ln(runtime in seconds) for the configurations that the runs can compare, and why it leaves out
+// each other one that has a runtime.
 //
 // Configurations that did the same work have the ratio of their medians. Work is the same if its input, its arguments and
 // its period are; a period ends when repeated runs change their speed for good. Other work joins by one factor, through the
@@ -34,12 +35,6 @@ const (
 // from run to run, or no equal work connects two configurations, does the model convert between their inputs.
 //
 // The result is the largest such curve, at the level of [Model.Adjusted] on the latest configuration.
-func (m *Model) MeasuredCurve(inputBytes float64) map[model.Configuration]float64 {
-	measured, _ := m.Measure(inputBytes)
-	return measured
-}
-
-// Measure is [Model.MeasuredCurve], and also says why it leaves out each other configuration that has a runtime.
 func (m *Model) Measure(inputBytes float64) (map[model.Configuration]float64, map[model.Configuration]Omission) {
 	all := m.measurements(inputBytes)
 	if len(all) == 0 {

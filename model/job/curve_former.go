@@ -11,7 +11,7 @@ import (
 // This file has the periods of release 0.12.0, and must not change. Nothing is published from them. That release held
 // jobs for doubts about its curve without storing that, so only the same curve shows which holds an upgrade must keep.
 
-// FormerCurve is [Model.MeasuredCurve] as release 0.12.0 computed it. It takes a weekend or an odd night for a change
+// FormerCurve is [Model.Measure] as release 0.12.0 computed it. It takes a weekend or an odd night for a change
 // of the job, and serves only to find the doubts of that release.
 func (m *Model) FormerCurve(inputBytes float64) map[model.Configuration]float64 {
 	runs := m.measurements(inputBytes)

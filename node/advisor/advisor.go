@@ -54,8 +54,13 @@ var ErrNoModel = prediction.ErrNoModel
 
 // Runs is what the advisor needs of the private store.
 type Runs interface {
+	searches.Store
+	share.Cache
 	Runs(ctx context.Context, f private.Filter) ([]model.Run, error)
-	PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Run) error
+	// SelectWorkloads lists workloads without reading their runs.
+	SelectWorkloads(ctx context.Context, f private.Filter) ([]private.WorkloadCount, error)
+	// SelectSearches lists some searches without reading the others.
+	SelectSearches(ctx context.Context, jobPrefix string) ([]*karasuv1.Search, error)
 	GetSearch(ctx context.Context, job string) (*karasuv1.Search, error)
 	ListSearches(ctx context.Context) ([]*karasuv1.Search, error)
 	DeleteSearch(ctx context.Context, job string) error
@@ -66,17 +71,19 @@ type Runs interface {
 
 // Commons is what the advisor needs of the shared records.
 type Commons interface {
+	peerindex.Commons
 	Usable(match func(model.Topic) bool) []commons.Entry
-	Get(id commons.ID) (*commons.Record, error)
 }
 
 // Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, IsHeld, InDoubt and MinPublishedRuns are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
-	Self    func() commons.Writer
-	Runs    Runs
-	Commons Commons
+	Self func() commons.Writer
+	Runs Runs
+	// TrainingRuns derives runtimes from a finished training job's speeds. It may be nil.
+	TrainingRuns func(job string) []model.Run
+	Commons      Commons
 	// RuntimeModels are those of the same commons.
 	RuntimeModels RuntimeModels
 	Catalog       *catalog.Catalog

@@ -193,7 +193,7 @@ func (a *Advisor) informing(ctx context.Context, asker users.User, all []private
 func (a *Advisor) modelledWorkloads(ctx context.Context, program model.Workload, user users.User) ([]private.WorkloadCount, error) {
 	owned, err := selectProgram(ctx, a, program, func(ctx context.Context, f private.Filter) ([]private.WorkloadCount, error) {
 		f.JobPrefix = user.Prefix()
-		return a.workloads(ctx, f)
+		return a.Runs.SelectWorkloads(ctx, f)
 	})
 	if err != nil {
 		return nil, err

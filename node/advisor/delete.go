@@ -16,7 +16,7 @@ import (
 // DeleteRuns deletes private runs by their IDs, also from the searches that hold
 // them, all or none. It says how many runs and how many searches that were.
 func (a *Advisor) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, err error) {
-	all, err := a.searchesOf(ctx, users.From(ctx))
+	all, err := a.Runs.SelectSearches(ctx, users.From(ctx).Prefix())
 	if err != nil {
 		return 0, 0, err
 	}

@@ -59,7 +59,7 @@ func (a *Advisor) unknownJob(ctx context.Context, name string, runs []model.Run)
 }
 
 func (a *Advisor) similarJobs(ctx context.Context, name string) ([]string, error) {
-	all, err := a.workloads(ctx, private.Filter{JobPrefix: users.Of(name).Prefix()})
+	all, err := a.Runs.SelectWorkloads(ctx, private.Filter{JobPrefix: users.Of(name).Prefix()})
 	names := make([]string, 0, len(all))
 	for i := range all {
 		if other := all[i].Workload.Job; other != name {
@@ -84,7 +84,7 @@ func (a *Advisor) similarAlgorithms(ctx context.Context, w model.Workload) ([]st
 	if len(elsewhere.spellingsOf(program)) > 0 {
 		return nil, nil
 	}
-	own, err := a.workloads(ctx, private.Filter{Framework: w.Framework})
+	own, err := a.Runs.SelectWorkloads(ctx, private.Filter{Framework: w.Framework})
 	if err != nil {
 		return nil, err
 	}

@@ -8,18 +8,13 @@ import (
 	"github.com/karasu-project/karasu/node/runs/jobs"
 )
 
-// trainedRuns is the optional part of [Runs] that derives runtimes from a finished training job's speeds.
-type trainedRuns interface {
-	TrainingRuns(job string) []model.Run
-}
-
 // openOrTraining returns a job with its stored runs or, if it has none, with those that its training reports imply.
 // A search must not use these, because its steps are stored runs.
 func (a *Advisor) openOrTraining(ctx context.Context, name string) (jobs.Job, error) {
 	name = model.NormalizeName(name)
 	j, err := a.jobs.Open(ctx, name)
-	if trained, ok := a.Runs.(trainedRuns); ok && len(j.Runs) == 0 && users.Of(name) == users.Operator {
-		j.Runs = trained.TrainingRuns(name)
+	if a.TrainingRuns != nil && len(j.Runs) == 0 && users.Of(name) == users.Operator {
+		j.Runs = a.TrainingRuns(name)
 	}
 	return j, err
 }

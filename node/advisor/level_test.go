@@ -14,29 +14,11 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/commons/commonstest"
 )
 
 // peers are records as peers would share them.
-type peers []*commons.Record
-
-func (p peers) Usable(match func(model.Topic) bool) []commons.Entry {
-	var out []commons.Entry
-	for _, r := range p {
-		if match == nil || match(r.Topic) {
-			out = append(out, commons.Entry{ID: r.ID, Topic: r.Topic})
-		}
-	}
-	return out
-}
-
-func (p peers) Get(id commons.ID) (*commons.Record, error) {
-	for _, r := range p {
-		if r.ID == id {
-			return r, nil
-		}
-	}
-	return nil, commons.ErrNotFound
-}
+type peers = commonstest.Records
 
 // sharedBy is what a peer shares of runs, levels included.
 func sharedBy(author string, runs []model.Run) peers { return published(author, runs, true) }

@@ -225,7 +225,7 @@ func TestSearchesOfEarlierReleasesGetAResult(t *testing.T) {
 		r := model.Run{Workload: succeeded(wire.ToWorkload(s.GetWorkload())), Configuration: jobs.Configuration(c), RuntimeSeconds: smoothSeconds(c), Outcome: model.OK, Start: worldDay(day + 1)}
 		stored.Runs, runs = append(stored.Runs, wire.FromRun(r)), append(runs, r)
 	}
-	if err := f.runs.PutSearch(ctx, stored, runs...); err != nil {
+	if err := f.runs.PutSearch(ctx, stored, nil, runs...); err != nil {
 		t.Fatal(err)
 	}
 	if begun := f.firstProductionRun(t, "new"); begun.GetConfiguration().GetScaleOut() != 8 || begun.GetTargetSeconds() != 1200 {

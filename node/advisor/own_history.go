@@ -32,7 +32,7 @@ func (a *Advisor) historyRuns(ctx context.Context, of prediction.Scope) ([]model
 // sampleHistory returns all runs of a scope, or of a large history the newest runs of a fixed sample of workloads.
 func (a *Advisor) sampleHistory(ctx context.Context, of prediction.Scope) ([]model.Run, error) {
 	if of.Job != "" {
-		return a.selectRuns(ctx, private.Filter{Job: of.Job, Framework: of.Framework, Algorithm: of.Algorithm, Latest: job.MaxRuns})
+		return a.Runs.Runs(ctx, private.Filter{Job: of.Job, Framework: of.Framework, Algorithm: of.Algorithm, Latest: job.MaxRuns})
 	}
 	anyJob := model.Workload{Framework: of.Framework, Algorithm: of.Algorithm}
 	workloads, err := a.modelledWorkloads(ctx, anyJob, of.User)
@@ -61,7 +61,7 @@ func (a *Advisor) sampleHistory(ctx context.Context, of prediction.Scope) ([]mod
 	each := maxHistoryRuns / maxHistoryWorkloads * limit / len(sample)
 	var out []model.Run
 	for _, w := range sample {
-		runs, err := a.selectRuns(ctx, private.Filter{Job: w.Workload.Job, Workload: &w.Workload, Latest: each})
+		runs, err := a.Runs.Runs(ctx, private.Filter{Job: w.Workload.Job, Workload: &w.Workload, Latest: each})
 		if err != nil {
 			return nil, err
 		}

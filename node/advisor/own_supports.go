@@ -37,7 +37,7 @@ func (a *Advisor) ownSupports(ctx context.Context, target model.Workload, among 
 	s := selection{asker: users.Asking(ctx, target.Job), limit: maxSupports + 1, among: among}
 	workloads, err := a.workloadsOfProgram(ctx, target)
 	if err == nil && !s.isFilledBy(workloads) {
-		workloads, err = a.workloads(ctx, private.Filter{})
+		workloads, err = a.Runs.SelectWorkloads(ctx, private.Filter{})
 	}
 	if err != nil {
 		return nil, err
@@ -82,9 +82,8 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 		f.Latest = maxLevelRuns
 	}
 	var s share.StoredSummary
-	cache, ok := a.Runs.(share.Cache)
-	if !ok || !cache.Cached(private.CachedSummary, w.Workload, w.Revision, &s) || !s.Matches(min(w.Runs(), f.Latest), a.plainLookup) {
-		runs, err := a.selectRuns(ctx, f)
+	if !a.Runs.Cached(private.CachedSummary, w.Workload, w.Revision, &s) || !s.Matches(min(w.Runs(), f.Latest), a.plainLookup) {
+		runs, err := a.Runs.Runs(ctx, f)
 		if err != nil {
 			return ownSupport{}, err
 		}
@@ -94,10 +93,8 @@ func (a *Advisor) summarise(ctx context.Context, w private.WorkloadCount) (ownSu
 		}
 		s = share.NewStoredSummary(share.GroupRuns(counted)[0], a.Pseudonyms, a.plainLookup)
 		s.Runs = len(runs) // as Matches is asked
-		if ok {
-			if err := cache.Cache(private.CachedSummary, w.Workload, w.Revision, s); err != nil {
-				return ownSupport{}, err
-			}
+		if err := a.Runs.Cache(private.CachedSummary, w.Workload, w.Revision, s); err != nil {
+			return ownSupport{}, err
 		}
 	}
 	search.SortPoints(s.Summary.Points)

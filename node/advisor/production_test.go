@@ -188,7 +188,7 @@ func TestOnlyTypedSizesBindProduction(t *testing.T) {
 		if origin == "an earlier release" {
 			stored := succeeded(f.runs.GetSearch(t.Context(), "new"))
 			stored.Stated = nil
-			if err := f.runs.PutSearch(t.Context(), stored); err != nil {
+			if err := f.runs.PutSearch(t.Context(), stored, nil); err != nil {
 				t.Fatal(err)
 			}
 		}

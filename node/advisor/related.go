@@ -19,21 +19,17 @@ import (
 // maxOwnRelated bounds the organisation's own jobs among the related ones.
 const maxOwnRelated = 16
 
-// Related returns the jobs of a topic's program, under any label and on any infrastructure, that ran
+// relatedFor is [Advisor.Related] as the user of a job sees it, whoever asks.
+func (a *Advisor) relatedFor(ctx context.Context, w model.Workload) ([]search.Support, error) {
+	return a.Related(users.With(ctx, users.Asking(ctx, w.Job)), w.Topic().Workload())
+}
+
+// Related returns the jobs of a workload's program, under any label and on any infrastructure, that ran
 // on several configurations. Own jobs have their name as pseudonym, and count only if the algorithm
 // is more than a coarse class, as do peers' runtime models. Of a large community, it returns a
 // representative sample. It does not use the network.
-func (a *Advisor) Related(ctx context.Context, topic model.Topic) ([]search.Support, error) {
-	return a.RelatedTo(ctx, model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm})
-}
-
-// relatedFor is [Advisor.Related] as the user of a job sees it, whoever asks.
-func (a *Advisor) relatedFor(ctx context.Context, w model.Workload) ([]search.Support, error) {
-	return a.Related(users.With(ctx, users.Asking(ctx, w.Job)), w.Topic())
-}
-
-// RelatedTo is [Advisor.Related] without the workload's own job, whose summary changes with every run.
-func (a *Advisor) RelatedTo(ctx context.Context, target model.Workload) ([]search.Support, error) {
+// If the workload names a job, that is left out, because its summary changes with every run.
+func (a *Advisor) Related(ctx context.Context, target model.Workload) ([]search.Support, error) {
 	topic := target.Topic()
 	if topic.Framework == jobs.UnknownFramework && topic.Algorithm == model.ClassBatch {
 		return nil, nil

@@ -45,14 +45,8 @@ func (t *session) progress() jobRuns {
 	return runs
 }
 
-// Start begins a search. Runs of the same workload that are stored already count
-// as its first steps.
-func (a *Advisor) Start(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
-	return a.StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
-}
-
-// StartSearch is [Advisor.Start] with all options of a request. If it fails, runs that have just taken the search's
-// labels get their own back.
+// StartSearch begins a search. Stored runs of the same workload count as its first steps. If it fails, runs that have
+// just taken the search's labels get their own back.
 func (a *Advisor) StartSearch(ctx context.Context, req *karasuv1.StartSearchRequest) (*karasuv1.SearchState, error) {
 	state, err := a.start(ctx, req)
 	if err == nil {

@@ -12,7 +12,7 @@ import (
 
 // List returns the caller's searches without predictions, by job.
 func (a *Advisor) List(ctx context.Context) ([]*karasuv1.SearchState, error) {
-	all, err := a.searchesOf(ctx, users.From(ctx))
+	all, err := a.Runs.SelectSearches(ctx, users.From(ctx).Prefix())
 	if err != nil {
 		return nil, err
 	}

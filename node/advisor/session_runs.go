@@ -113,7 +113,7 @@ func (a *Advisor) afterReport(ctx context.Context, run *model.Run, state *karasu
 
 // unknownSearch returns an error that wraps [ErrNotFound] and lists similar names.
 func (a *Advisor) unknownSearch(ctx context.Context, name string) error {
-	all, err := a.searchesOf(ctx, users.Of(name))
+	all, err := a.Runs.SelectSearches(ctx, users.Of(name).Prefix())
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (a *Advisor) ownPrograms(ctx context.Context) (map[labels.Program][]labels.
 	if own.byProgram != nil {
 		return own.byProgram, nil
 	}
-	workloads, err := a.workloads(ctx, private.Filter{})
+	workloads, err := a.Runs.SelectWorkloads(ctx, private.Filter{})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (a *Advisor) ownPrograms(ctx context.Context) (map[labels.Program][]labels.
 
 // workloadsOfProgram lists the own workloads of a target's program, under any of its labels.
 func (a *Advisor) workloadsOfProgram(ctx context.Context, target model.Workload) ([]private.WorkloadCount, error) {
-	workloads, err := selectProgram(ctx, a, target, a.workloads)
+	workloads, err := selectProgram(ctx, a, target, a.Runs.SelectWorkloads)
 	return withoutUnlabelled(workloads, target), err
 }
 
@@ -67,7 +67,7 @@ func (a *Advisor) workloadsOfProgram(ctx context.Context, target model.Workload)
 func (a *Advisor) runsOfProgram(ctx context.Context, target model.Workload, user users.User) ([]model.Run, error) {
 	return selectProgram(ctx, a, target, func(ctx context.Context, f private.Filter) ([]model.Run, error) {
 		f.JobPrefix = user.Prefix()
-		return a.selectRuns(ctx, f)
+		return a.Runs.Runs(ctx, f)
 	})
 }
 
@@ -109,7 +109,7 @@ func (a *Advisor) otherOwnLabels(ctx context.Context, target model.Workload) (us
 		if l == labels.Of(target.Topic()) {
 			continue
 		}
-		workloads, err := a.workloads(ctx, private.Filter{Framework: l.Framework, Algorithm: l.Algorithm})
+		workloads, err := a.Runs.SelectWorkloads(ctx, private.Filter{Framework: l.Framework, Algorithm: l.Algorithm})
 		if err == nil {
 			workloads, err = a.informing(ctx, users.Asking(ctx, target.Job), workloads)
 		}

@@ -152,7 +152,7 @@ func TestAnOrganisationHasOneRuntimeModelAcrossSpellings(t *testing.T) {
 	}
 	f := newFixture(t, func(o *advisor.Options) { o.Commons, o.RuntimeModels = records, models })
 	var names []string
-	for _, s := range succeeded(f.Related(t.Context(), runs[0].Workload.Topic())) {
+	for _, s := range succeeded(f.Related(t.Context(), runs[0].Workload.Topic().Workload())) {
 		names = append(names, s.Organisation)
 	}
 	target := &karasuv1.PredictionTarget{Framework: "spark", Algorithm: "pagerank"}

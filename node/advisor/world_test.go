@@ -281,3 +281,8 @@ func eachWorld(t *testing.T, n int, with []history, test func(*testing.T, world)
 }
 
 var allHistories = []history{noRuns, unfinishedRuns, profilingRuns, dailyRuns, loggedRuns}
+
+// Start begins a search with the default options.
+func (f fixture) Start(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
+	return f.StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
+}

@@ -84,7 +84,7 @@ func (o *organisation) statements() (out []statement) {
 			state("recommend "+objective, p, true)
 		}
 	}
-	search := must(o.advisor.Start(o.ctx, settings("cost")))
+	search := must(o.advisor.StartSearch(o.ctx, &karasuv1.StartSearchRequest{Settings: settings("cost")}))
 	if p := search.GetIncumbent(); p != nil {
 		state("search", p, false)
 	}

@@ -220,7 +220,7 @@ func (o *organisation) sweep(a arguments) string {
 
 // search prints the first suggestion of a new search.
 func (o *organisation) search(a arguments) string {
-	next := must(o.advisor.Start(o.ctx, o.searchSettings(a))).GetNext()
+	next := must(o.advisor.StartSearch(o.ctx, &karasuv1.StartSearchRequest{Settings: o.searchSettings(a)})).GetNext()
 	must(0, o.db.DeleteSearch(o.ctx, jobName))
 	var out transcript
 	if next.GetPrediction() != nil {

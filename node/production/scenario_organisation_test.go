@@ -25,6 +25,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/commons/commonstest"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -203,32 +204,15 @@ func tableRuns(w model.Workload, rows [][]string) (runs []model.Run) {
 }
 
 // received holds what peers published under the default policy.
-type received []*commons.Record
+type received struct{ commonstest.Records }
 
 func (p *received) add(organisation string, runs []model.Run) {
 	drafts, _ := share.Prepare(runs, share.Policy{Mode: share.Both, MinimumRuns: 3}, share.NewPseudonymizer([]byte(organisation)), lookup)
 	for _, d := range drafts {
 		r := &commons.Record{ID: sha256.Sum256(fmt.Append(nil, organisation, d.Key)), Author: peer.ID(organisation), Organisation: organisation}
 		r.Topic, r.Kind, r.Key, r.Body = d.Topic, d.Kind, d.Key, d.Body
-		*p = append(*p, r)
+		p.Records = append(p.Records, r)
 	}
-}
-
-func (p *received) Usable(match func(model.Topic) bool) (out []commons.Entry) {
-	for _, r := range *p {
-		if match == nil || match(r.Topic) {
-			out = append(out, commons.Entry{ID: r.ID, Topic: r.Topic})
-		}
-	}
-	return out
-}
-
-func (p *received) Get(id commons.ID) (*commons.Record, error) {
-	i := slices.IndexFunc(*p, func(r *commons.Record) bool { return r.ID == id })
-	if i < 0 {
-		return nil, commons.ErrNotFound
-	}
-	return (*p)[i], nil
 }
 
 type noRuntimeModels struct{}

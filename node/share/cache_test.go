@@ -30,7 +30,7 @@ func TestRestartReadsOnlyWhatChanged(t *testing.T) {
 		if _, err := p.Update(t.Context(), h, share.Review); err != nil {
 			t.Fatal(err)
 		}
-		preview, err := p.PreviewSource(t.Context(), h, share.Trial{})
+		preview, err := p.Preview(t.Context(), h, share.Trial{})
 		if err != nil {
 			t.Fatal(err)
 		}

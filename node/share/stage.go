@@ -26,9 +26,9 @@ const (
 
 // StageSource reads the executions that runs were derived from.
 type StageSource interface {
-	// Executions maps each run's ID to a version that changes whenever its
+	// Executions maps the ID of each of a workload's runs to a version that changes whenever its
 	// execution does.
-	Executions(ctx context.Context) (map[string]string, error)
+	Executions(ctx context.Context, w *model.Workload) (map[string]string, error)
 	// StageJob returns the stages of a run's execution. If the execution has no stages, the error wraps
 	// [stage.ErrInput].
 	StageJob(ctx context.Context, runID string) (stage.Job, error)

@@ -4,19 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
-
-// indexedStages is an optional interface that a [StageSource] can implement to list the executions of a
-// single workload.
-type indexedStages interface {
-	ExecutionsOf(ctx context.Context, w *model.Workload) (map[string]string, error)
-}
 
 // stageRun is a successful run whose execution is stored, so that it can be used to train a stage model.
 type stageRun struct {
@@ -59,7 +52,6 @@ func (s *stageRuns) trim() {
 // stageRunsByTopic returns the training runs for each stage model, indexed by the model's topic. It reads
 // a workload's runs only if they have changed.
 func (p *Publisher) stageRunsByTopic(ctx context.Context, in *input) (map[model.Topic]*stageRuns, error) {
-	all := sync.OnceValues(func() (map[string]string, error) { return p.Stages.Executions(ctx) })
 	byTopic, next := map[model.Topic]*stageRuns{}, map[workloadKey]stageRuns{}
 	for _, w := range in.workloads {
 		key, topic := keyOf(w.Workload), commons.StageTopic(w.Workload.Infrastructure, w.Workload.Framework)
@@ -69,7 +61,7 @@ func (p *Publisher) stageRunsByTopic(ctx context.Context, in *input) (map[model.
 		s := p.stages.runs[key]
 		if w.Version == 0 || s.version != w.Version {
 			var err error
-			if s, err = p.readStageRuns(ctx, in, w, all); err != nil {
+			if s, err = p.readStageRuns(ctx, in, w); err != nil {
 				return nil, err
 			}
 			s.version = w.Version
@@ -91,19 +83,16 @@ func (p *Publisher) stageRunsByTopic(ctx context.Context, in *input) (map[model.
 	return byTopic, nil
 }
 
-func (p *Publisher) readStageRuns(ctx context.Context, in *input, w SourceWorkload, executions func() (map[string]string, error)) (stageRuns, error) {
+func (p *Publisher) readStageRuns(ctx context.Context, in *input, w SourceWorkload) (stageRuns, error) {
 	var stored, s stageRuns
 	if p.cached(private.CachedStageRuns, w, &stored) {
 		return stored, nil
-	}
-	if source, ok := p.Stages.(indexedStages); ok {
-		executions = func() (map[string]string, error) { return source.ExecutionsOf(ctx, &w.Workload) }
 	}
 	runs, err := in.source.Runs(ctx, w.Workload)
 	if err != nil {
 		return s, err
 	}
-	versions, err := executions()
+	versions, err := p.Stages.Executions(ctx, &w.Workload)
 	if err != nil {
 		return s, err
 	}

@@ -27,7 +27,7 @@ type applications struct {
 	fail       error
 }
 
-func (a *applications) Executions(context.Context) (map[string]string, error) {
+func (a *applications) Executions(context.Context, *model.Workload) (map[string]string, error) {
 	out := make(map[string]string)
 	for id := range a.executions {
 		out[id] = "v" + a.version

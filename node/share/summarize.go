@@ -167,12 +167,16 @@ func medianInput(runs []model.Run) float64 {
 // runtime relative to the mean over all configurations. The summary contains no private names, but it does
 // contain the mean log runtime and the exact input size.
 //
-// The runtimes are those of [job.Model.MeasuredCurve], so configurations that did the same work have their measured
+// The runtimes are those of [job.Model.Measure], so configurations that did the same work have their measured
 // ratio. A configuration whose runs cannot be compared with the others is left out.
 //
 // Implausible runs and runs on unknown machine types are skipped. If no run remains, ok is false.
 func Summarize(g Group, p Pseudonymizer, lookup MachineLookup) (s model.Summary, ok bool) {
-	return summarizeBy(fitting((*job.Model).MeasuredCurve), g, p, lookup)
+	measure := func(m *job.Model, inputBytes float64) map[model.Configuration]float64 {
+		measured, _ := m.Measure(inputBytes)
+		return measured
+	}
+	return summarizeBy(fitting(measure), g, p, lookup)
 }
 
 // SummarizeAsFormerly is [Summarize] with [job.Model.FormerCurve]. It is for checks, and must not be published.

@@ -73,7 +73,7 @@ func TestOnlyRevisionsWaitForTheBatch(t *testing.T) {
 	h.set("a", 2, 2, 4, 8, 16)
 	h.expect("a revision, and a first model of a known workload", 0, 0)
 	h.set("b", 2, 4, 8)
-	if _, err := h.PreviewSource(t.Context(), h, share.Trial{}); err != nil {
+	if _, err := h.Preview(t.Context(), h, share.Trial{}); err != nil {
 		t.Fatal(err)
 	}
 	h.expect("another workload, after a preview", 2, 0)
@@ -148,7 +148,7 @@ func TestQuotaGoesToInformativeWorkloads(t *testing.T) {
 		h.jobs["other topic"][i].Workload.Algorithm = "sort"
 	}
 	h.expect("one topic too many", 0, 0)
-	preview, err := h.PreviewSource(t.Context(), h, share.Trial{})
+	preview, err := h.Preview(t.Context(), h, share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}

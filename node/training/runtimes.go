@@ -28,7 +28,7 @@ type RunSource struct {
 	Judge  jobs.Judge
 	Labels labels.Rule
 	// Related returns the summaries of a topic's program. Only those of peers are used.
-	Related func(context.Context, model.Topic) ([]search.Support, error)
+	Related func(context.Context, model.Workload) ([]search.Support, error)
 }
 
 // Runtimes returns those of own and peers' workloads of a job's model on its machine type.
@@ -41,7 +41,7 @@ func (s RunSource) Runtimes(ctx context.Context, j elastic.Job) ([]elastic.Runti
 	if err != nil || model.IsFallbackAlgorithm(j.Topic.Algorithm) {
 		return out, err
 	}
-	related, err := s.Related(ctx, j.Topic)
+	related, err := s.Related(ctx, j.Topic.Workload())
 	for _, peer := range related {
 		if peer.Author == "" || !s.Judge.Catalog.SameMachines(peer.Summary.Topic.Infrastructure, j.Topic.Infrastructure) {
 			continue

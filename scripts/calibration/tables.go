@@ -11,6 +11,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/search/replay"
 	"github.com/karasu-project/karasu/store/ingest"
@@ -37,7 +38,7 @@ func load(ctx context.Context, scout, c3o string) ([]table, error) {
 		tables = append(tables, table{name: "c3o", runs: runs})
 	}
 	for i := range tables {
-		if tables[i].candidates, err = replay.Candidates(tables[i].runs); err != nil {
+		if tables[i].candidates, err = replay.Candidates(catalog.Builtin(), tables[i].runs); err != nil {
 			return nil, err
 		}
 	}

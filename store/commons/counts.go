@@ -176,18 +176,6 @@ func (m *meta) hasNewerNameThan(other *meta) bool {
 	return bytes.Compare(m.id[:], other.id[:]) < 0
 }
 
-// AuthorTopics maps each author to the topics that contain a stored record or retraction by that author.
-// The topics are in no particular order.
-func (d *DB) AuthorTopics() map[peer.ID][]model.Topic {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	out := make(map[peer.ID][]model.Topic, len(d.authors))
-	for id, g := range d.authors {
-		out[id] = slices.Collect(maps.Keys(g.topics))
-	}
-	return out
-}
-
 // Usage is the size of the database. It includes retractions, and expired records until [DB.Sweep] deletes them.
 type Usage struct {
 	Records, Authors int

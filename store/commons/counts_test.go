@@ -80,7 +80,7 @@ func talliesOf(db *commons.DB, self peer.ID, limit int) tallies {
 	for id, info := range db.Authors() {
 		c.Records[id] = info.Records
 	}
-	for id := range db.AuthorTopics() {
+	for id := range db.Authors() {
 		c.Stored[id] = db.UsageOf(id).Records
 	}
 	return c

@@ -98,9 +98,6 @@ type DB struct {
 	revocations map[revoked]Revocation
 	// exclusions holds the user's exclusions by author.
 	exclusions map[peer.ID][]Exclusion
-	// shortIndex is nil until [DB.ShortIndex] is called. shortIndexed is when that last checked all records.
-	shortIndex   *Index
-	shortIndexed time.Time
 }
 
 // OpenDB opens the database in dir, creating it if necessary. The error wraps [ErrInUse] if another
@@ -196,9 +193,6 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 		delete(d.byID, m.id)
 		if !slices.Contains(newRecords, m) {
 			d.index.remove(m)
-			if d.shortIndex != nil {
-				d.shortIndex.remove(m)
-			}
 		}
 	}
 	if len(newRecords) == 0 {
@@ -209,9 +203,6 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 	for _, m := range newRecords {
 		d.byID[m.id] = m
 		d.index.insert(m)
-		if d.shortIndex != nil {
-			d.updateShortIndex(m, d.kv.Now().Unix())
-		}
 	}
 	d.group(newRecords)
 }

@@ -31,7 +31,7 @@ func (r *Record) readLasting(w *karasuv1.Record) {
 // Lasting reports whether the record outlives its [Record.ShortExpiry].
 func (r *Record) Lasting() bool { return r.Extension > 0 }
 
-// ShortExpiry returns the record's not_after, at which releases up to 0.8.0 drop it.
+// ShortExpiry returns the record's not_after, at which it ends unless it is lasting.
 func (r *Record) ShortExpiry() time.Time { return r.NotAfter.Add(-r.Extension) }
 
 // Published returns when the record's body was first signed, as far as the record says.
@@ -60,35 +60,4 @@ func (d *DB) LastsUntil(by Writer, topic model.Topic, key string) time.Time {
 func (d *DB) DropPastShortExpiry(ofAuthor func(peer.ID) bool) (int, error) {
 	now := d.kv.Now().Unix()
 	return d.drop(func(m *meta) bool { return !m.own && m.pastShortExpiry(now) && ofAuthor(m.author) })
-}
-
-// ShortIndex is like [DB.Index], but omits the lasting records that releases up to 0.8.0 have dropped. It is
-// built on the first call, so that a node without older peers does not pay for it.
-func (d *DB) ShortIndex() *Index {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	now := d.kv.Now()
-	if d.shortIndex == nil {
-		d.shortIndex = NewIndex(d.kv.Now)
-	} else if now.Sub(d.shortIndexed).Abs() < shortIndexAge {
-		return d.shortIndex
-	}
-	d.shortIndexed = now
-	for _, m := range d.byID {
-		d.updateShortIndex(m, now.Unix())
-	}
-	return d.shortIndex
-}
-
-// shortIndexAge is how often all records are checked for having passed their short expiry. An older peer
-// ignores one that it is sent in the meantime.
-const shortIndexAge = 10 * time.Minute
-
-// updateShortIndex adds or removes a stored record. The caller must hold d.mu.
-func (d *DB) updateShortIndex(m *meta, now int64) {
-	if m.pastShortExpiry(now) {
-		d.shortIndex.remove(m)
-	} else {
-		d.shortIndex.insert(m)
-	}
 }

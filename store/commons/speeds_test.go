@@ -95,13 +95,13 @@ func TestSpeedsOfATopic(t *testing.T) {
 	peer := put(newKey(t), vit, valid)
 
 	q := commons.NewThroughputs(db)
-	if got, err := q.SpeedsAcross(vit, self, strings.EqualFold); err != nil || len(got) != 1 || got[0].Author != peer.Author || len(got[0].Curves) != 2 {
+	if got, err := q.Speeds(vit, self, strings.EqualFold); err != nil || len(got) != 1 || got[0].Author != peer.Author || len(got[0].Curves) != 2 {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for range commons.MaxThroughputAuthors {
 		put(newKey(t), vit, valid)
 	}
-	if got, err := q.SpeedsAcross(vit, self, strings.EqualFold); err != nil || len(got) != commons.MaxThroughputAuthors {
+	if got, err := q.Speeds(vit, self, strings.EqualFold); err != nil || len(got) != commons.MaxThroughputAuthors {
 		t.Errorf("%d authors, %v", len(got), err)
 	}
 }

@@ -20,7 +20,7 @@ func TestDeleteRuns(t *testing.T) {
 		for _, r := range held {
 			s.Runs = append(s.Runs, wire.FromRun(r))
 		}
-		if err := db.PutSearch(t.Context(), s); err != nil {
+		if err := db.PutSearch(t.Context(), s, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -82,7 +82,7 @@ func TestACorrectionReachesTheSearch(t *testing.T) {
 	must(t, db.PutSearch(t.Context(), &karasuv1.Search{
 		Settings: &karasuv1.SearchSettings{Workload: wire.FromWorkload(run.Workload)},
 		Runs:     []*karasuv1.Run{wire.FromRun(run)}, ImportedRuns: []string{run.ID()},
-	}))
+	}, nil))
 	putInput(t, db, 2e6, 11)
 	search, err := db.GetSearch(t.Context(), "orders")
 	must(t, err)

@@ -62,7 +62,7 @@ func TestAnInterruptedChangeIsWholeOrAbsent(t *testing.T) {
 			}
 			add(t, db, runs, 0, stored...)
 			_, err := db.Retract(ctx, "old", "", false)
-			succeed(t, err, db.PutSearch(ctx, search("old")), db.Approve(ctx, private.Approvals{Jobs: []string{"old"}}))
+			succeed(t, err, db.PutSearch(ctx, search("old"), nil), db.Approve(ctx, private.Approvals{Jobs: []string{"old"}}))
 			interruption := change(dying{ctx, &checks}, db)
 			succeed(t, db.Close())
 

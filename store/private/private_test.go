@@ -186,15 +186,15 @@ func TestSearches(t *testing.T) {
 	dir := t.TempDir()
 	db := open(t, dir)
 	ctx := t.Context()
-	if err := db.PutSearch(ctx, search("caf\u00e9"), run("caf\u00e9", 1)); err != nil {
+	if err := db.PutSearch(ctx, search("caf\u00e9"), nil, run("caf\u00e9", 1)); err != nil {
 		t.Fatal(err)
 	}
-	if err := db.PutSearch(ctx, search("b")); err != nil {
+	if err := db.PutSearch(ctx, search("b"), nil); err != nil {
 		t.Fatal(err)
 	}
 	later := search("b")
 	later.Runs = append(later.Runs, wire.FromRun(run("b", 2)))
-	if err := db.PutSearch(ctx, later, run("b", 2)); err != nil {
+	if err := db.PutSearch(ctx, later, nil, run("b", 2)); err != nil {
 		t.Fatal(err)
 	}
 	got, err := db.GetSearch(ctx, " cafe\u0301 ")
@@ -238,7 +238,7 @@ func TestPutSearchRefuses(t *testing.T) {
 	} {
 		s := search("a")
 		change(s)
-		if err := db.PutSearch(t.Context(), s); !errors.Is(err, model.ErrInvalid) {
+		if err := db.PutSearch(t.Context(), s, nil); !errors.Is(err, model.ErrInvalid) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -246,12 +246,12 @@ func TestPutSearchRefuses(t *testing.T) {
 	for len(huge.Runs) < 20000 {
 		huge.Runs = append(huge.Runs, huge.Runs[0])
 	}
-	if err := db.PutSearch(t.Context(), huge); !errors.Is(err, private.ErrTooLarge) {
+	if err := db.PutSearch(t.Context(), huge, nil); !errors.Is(err, private.ErrTooLarge) {
 		t.Errorf("huge: %v", err)
 	}
 	bad := run("a", 1)
 	bad.Outcome = 0
-	if err := db.PutSearch(t.Context(), search("a"), bad); !errors.Is(err, model.ErrInvalid) {
+	if err := db.PutSearch(t.Context(), search("a"), nil, bad); !errors.Is(err, model.ErrInvalid) {
 		t.Errorf("bad run: %v", err)
 	}
 	if all, err := db.ListSearches(t.Context()); len(all) != 0 || err != nil {
@@ -311,7 +311,7 @@ func TestSubscribe(t *testing.T) {
 	if pending() {
 		t.Error("a notification without a change")
 	}
-	if err := db.PutSearch(t.Context(), search("a")); err != nil || !pending() {
+	if err := db.PutSearch(t.Context(), search("a"), nil); err != nil || !pending() {
 		t.Error("a search without a notification", err)
 	}
 	cancel()
@@ -379,7 +379,7 @@ func TestAnImportKeepsTheTimingOfItsReport(t *testing.T) {
 		if importFirst {
 			add(t, db, 1, 0, imported)
 		}
-		if err := db.PutSearch(t.Context(), s, reported); err != nil {
+		if err := db.PutSearch(t.Context(), s, nil, reported); err != nil {
 			t.Fatal(err)
 		}
 		if !importFirst {
@@ -403,7 +403,7 @@ func TestARunFromBeforeASearchIsNoneOfTheTrialsThatItStarts(t *testing.T) {
 	trial.Start, trial.Trial, trial.Timing = created.Add(earlier.Runtime()), true, model.TimingUnstated
 	s := search("a")
 	s.CreatedUnixMillis, s.Runs = wire.FromTime(created), []*karasuv1.Run{wire.FromRun(trial)}
-	if err := db.PutSearch(t.Context(), s, trial); err != nil {
+	if err := db.PutSearch(t.Context(), s, nil, trial); err != nil {
 		t.Fatal(err)
 	}
 	runs, err := db.Runs(t.Context(), private.Filter{Job: "a"})

@@ -80,7 +80,7 @@ func TestReplaceAWholeBatch(t *testing.T) {
 	runs := numberedRuns("a", private.MaxBatch)
 	add(t, db, len(runs), 0, runs...)
 	search := &karasuv1.Search{Settings: &karasuv1.SearchSettings{Workload: wire.FromWorkload(runs[0].Workload)}, Runs: []*karasuv1.Run{wire.FromRun(runs[0])}}
-	if err := db.PutSearch(t.Context(), search); err != nil {
+	if err := db.PutSearch(t.Context(), search, nil); err != nil {
 		t.Fatal(err)
 	}
 	var request []private.Replacement

@@ -20,12 +20,8 @@ const MaxSearch = 1 << 20
 // with it runs (such as the one just reported), all or nothing. A report of a run that
 // is already imported is replaced by that run (see job.SameRun). The workload is
 // stored normalised. The error wraps model.ErrInvalid or [ErrTooLarge].
-func (d *DB) PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Run) error {
-	return d.PutSearchAndLogbook(ctx, s, nil, runs...)
-}
-
-// PutSearchAndLogbook is [DB.PutSearch] and, unless the logbook is nil, [DB.PutLogbook] in one transaction.
-func (d *DB) PutSearchAndLogbook(ctx context.Context, s *karasuv1.Search, logbook *karasuv1.Logbook, runs ...model.Run) error {
+// Unless the logbook is nil, it is stored in the same transaction.
+func (d *DB) PutSearch(ctx context.Context, s *karasuv1.Search, logbook *karasuv1.Logbook, runs ...model.Run) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model/modeltest"
-	"github.com/karasu-project/karasu/model/runtime"
+	predict "github.com/karasu-project/karasu/model/runtime"
 	runs "github.com/karasu-project/karasu/model/runtime/replay"
 	"github.com/karasu-project/karasu/node/network/exchange"
 	"github.com/karasu-project/karasu/node/network/p2p"
@@ -202,7 +202,7 @@ func attack(t *testing.T, victim *organisation, model *commons.Record, change fu
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _, _ = x.Close(), net.Close(), db.Close() })
-	if err := x.Publish(t.Context(), poisoned(t, key, model, change)); err != nil {
+	if err := x.Publish(t.Context(), []*commons.Record{poisoned(t, key, model, change)}); err != nil {
 		t.Fatal(err)
 	}
 	s := victim.status()

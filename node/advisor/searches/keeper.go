@@ -13,18 +13,12 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-var errNoLogbooks = errors.New("this store cannot keep the trials of a search")
-
 // Store is what a [Keeper] needs of the private store.
 type Store interface {
-	PutSearch(ctx context.Context, s *karasuv1.Search, runs ...model.Run) error
-}
-
-// logbookStore is the optional part of a [Store]. Without it, every logbook is empty.
-type logbookStore interface {
+	// PutSearch leaves the logbook as it is if that is nil.
+	PutSearch(ctx context.Context, s *karasuv1.Search, logbook *karasuv1.Logbook, runs ...model.Run) error
 	GetLogbook(ctx context.Context, job string) (*karasuv1.Logbook, error)
 	PutLogbook(ctx context.Context, job string, logbook *karasuv1.Logbook) error
-	PutSearchAndLogbook(ctx context.Context, s *karasuv1.Search, logbook *karasuv1.Logbook, runs ...model.Run) error
 }
 
 // Keeper loads and stores searches. Whoever changes a search holds its job's lock from loading it until saving it.
@@ -69,35 +63,24 @@ func (k *Keeper) Save(ctx context.Context, s *Search, runs ...model.Run) error {
 		return err
 	}
 	if proto.Equal(s.logbook, s.storedLogbook) {
-		return k.Store.PutSearch(ctx, s.encode(), runs...)
+		return k.Store.PutSearch(ctx, s.encode(), nil, runs...)
 	}
-	db, ok := k.Store.(logbookStore)
-	if !ok {
-		return errNoLogbooks
-	}
-	return db.PutSearchAndLogbook(ctx, s.encode(), s.logbook, runs...)
+	return k.Store.PutSearch(ctx, s.encode(), s.logbook, runs...)
 }
 
 // Logbook returns that of a job, which may be empty.
 func (k *Keeper) Logbook(ctx context.Context, job string) (*karasuv1.Logbook, error) {
-	if db, ok := k.Store.(logbookStore); ok {
-		return db.GetLogbook(ctx, job)
-	}
-	return new(karasuv1.Logbook), nil
+	return k.Store.GetLogbook(ctx, job)
 }
 
 // EditLogbook changes the logbook of a job, which need not have a search. It takes the job's lock.
 func (k *Keeper) EditLogbook(ctx context.Context, job string, edit func(*karasuv1.Logbook)) error {
-	db, ok := k.Store.(logbookStore)
-	if !ok {
-		return errNoLogbooks
-	}
 	unlock, err := k.Lock(ctx, job)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	logbook, err := db.GetLogbook(ctx, job)
+	logbook, err := k.Store.GetLogbook(ctx, job)
 	if err != nil {
 		return err
 	}
@@ -106,5 +89,5 @@ func (k *Keeper) EditLogbook(ctx context.Context, job string, edit func(*karasuv
 	if proto.Equal(before, logbook) {
 		return nil
 	}
-	return db.PutLogbook(ctx, job, logbook)
+	return k.Store.PutLogbook(ctx, job, logbook)
 }

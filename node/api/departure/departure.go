@@ -235,7 +235,7 @@ func (s *Service) deliver(ctx context.Context, networks []boundary.Network) (hub
 	ctx, cancel := context.WithTimeout(ctx, deliveryWait)
 	defer cancel()
 	isRecipient := func(id peer.ID) bool { return s.isHubOf(id, networks...) }
-	for _, delivery := range s.opts.Exchange.DeliverAmong(ctx, s.opts.Commons.OwnRetractions(), isRecipient) {
+	for _, delivery := range s.opts.Exchange.Deliver(ctx, s.opts.Commons.OwnRetractions(), isRecipient) {
 		// A plain peer that subscribes to none of the topics has nothing to confirm.
 		hasRetractions := delivery.Stored > 0 || !slices.Contains(s.opts.Network.Hubs(), delivery.Peer)
 		if delivery.Missing == 0 && hasRetractions {

@@ -122,6 +122,8 @@ func dialAdvice(d p2p.Diagnosis, id peer.ID, cfg config.Config, setting string) 
 		return "the peer has a circle or an allowlist; ask its admin to run karasu invite"
 	case p.LastError == p2p.ErrNotAllowed.Error():
 		return "this node rejects that peer; see karasu members list and network.allow"
+	case p.LastError == p2p.ErrNoGreeting.Error():
+		return "ask its operator to upgrade it"
 	case p.LastError == p2p.ErrOtherNetwork.Error():
 		return "replace it in " + setting + " with a hub of your network"
 	case strings.Contains(p.LastError, "peer id mismatch") && cfg.Circle.Name != "":

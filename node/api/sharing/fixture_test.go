@@ -162,7 +162,7 @@ func (h *home) store(steps []*step) {
 		}
 		if s.beginsCheck {
 			check := &karasuv1.StoredCheck{SinceUnixMillis: wire.FromTime(s.Start), Awaited: wire.FromConfiguration(s.Configuration)}
-			must(0, h.db.PutSearch(h.Context(), &karasuv1.Search{Settings: &karasuv1.SearchSettings{Workload: wire.FromWorkload(s.Workload)}, Check: check}))
+			must(0, h.db.PutSearch(h.Context(), &karasuv1.Search{Settings: &karasuv1.SearchSettings{Workload: wire.FromWorkload(s.Workload)}, Check: check}, nil))
 		}
 		if s.entry != nil {
 			status.History = append(status.History, s.entry)

@@ -38,7 +38,7 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	if err != nil {
 		return nil, err
 	}
-	preview, err := s.publisher.PreviewSource(ctx, source, share.Trial{})
+	preview, err := s.publisher.Preview(ctx, source, share.Trial{})
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 	if err != nil {
 		return nil, err
 	}
-	preview, err := s.publisher.PreviewSource(ctx, source, trial)
+	preview, err := s.publisher.Preview(ctx, source, trial)
 	if err != nil {
 		return nil, err
 	}

@@ -83,7 +83,7 @@ func (s *Service) recoverRetractions(ctx context.Context, withdrawn map[slot]boo
 		if err != nil {
 			return again, err
 		}
-		preview, err := s.publisher.PreviewSource(ctx, source, share.Trial{})
+		preview, err := s.publisher.Preview(ctx, source, share.Trial{})
 		if err != nil {
 			return again, err
 		}

@@ -37,7 +37,7 @@ func (s trainingSource) Curves(ctx context.Context) ([]share.MeasuredCurve, erro
 
 // peerCurves returns the speeds that peers measured of a job's model on its machine type.
 func (s *Service) peerCurves(j elastic.Job) ([]elastic.Summary, error) {
-	records, err := s.throughputs.SpeedsAcross(j.Topic, s.signer.Writer(), s.catalog.SameMachines)
+	records, err := s.throughputs.Speeds(j.Topic, s.signer.Writer(), s.catalog.SameMachines)
 	if err != nil {
 		return nil, err
 	}

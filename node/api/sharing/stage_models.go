@@ -21,14 +21,9 @@ import (
 // share.StageSource.
 type stageSource struct{ db *private.DB }
 
-// Executions returns the versions of the executions that are runs, by the runs' IDs. What
+// Executions returns the versions of a workload's executions that are runs, by the runs' IDs. What
 // replaces an execution is more complete, so that it ends elsewhere or holds more.
-func (s stageSource) Executions(ctx context.Context) (map[string]string, error) {
-	return s.ExecutionsOf(ctx, nil)
-}
-
-// ExecutionsOf is Executions for one workload, or for all if it is nil.
-func (s stageSource) ExecutionsOf(ctx context.Context, w *model.Workload) (map[string]string, error) {
+func (s stageSource) Executions(ctx context.Context, w *model.Workload) (map[string]string, error) {
 	out := make(map[string]string)
 	err := s.db.EachExecutionOf(ctx, private.Filter{Workload: w}, func(e private.StoredExecution) error {
 		if e.HasRun {

@@ -219,7 +219,7 @@ func TestAStudyPublishesTheSpeedUpsOfItsTable(t *testing.T) {
 		h.store(l.steps)
 		goal := &karasuv1.SearchSettings{Workload: wire.FromWorkload(l.steps[0].Workload), MinEfficiency: 0.7, MachineTypes: []string{machineType}}
 		table := map[uint32]float64{}
-		for _, p := range must(h.advisor.Start(t.Context(), goal)).GetScaling().GetPoints() {
+		for _, p := range must(h.advisor.StartSearch(t.Context(), &karasuv1.StartSearchRequest{Settings: goal})).GetScaling().GetPoints() {
 			if p.GetRuns() > 0 {
 				table[p.GetNodes()] = p.GetSpeedUp()
 			}

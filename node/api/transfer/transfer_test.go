@@ -96,7 +96,7 @@ func (s *site) retraction(topic model.Topic, workload int) *commons.Record {
 
 func (s *site) publish(r *commons.Record) *commons.Record {
 	s.t.Helper()
-	must(s.t, s.Exchange.Publish(s.t.Context(), r))
+	must(s.t, s.Exchange.Publish(s.t.Context(), []*commons.Record{r}))
 	return r
 }
 

@@ -109,10 +109,8 @@ func (p Position) Hello() *karasuv1.Hello {
 type Peer struct {
 	ID  string
 	Hub bool
-	// Hello is nil if the peer runs release 0.8.0 or an earlier one.
+	// Hello is nil if the peer does not know the greeting. It could then carry records between networks, and is refused.
 	Hello *karasuv1.Hello
-	// Dialled reports that this node opened the connection.
-	Dialled bool
 	// Chosen reports that a program told this node to connect to the peer.
 	Chosen bool
 	// Earlier reports that this node exchanged with the peer before its upgrade from release 0.8.0 or an earlier one.
@@ -141,7 +139,7 @@ func (p Peer) local() bool {
 func (p Position) Accepts(peer Peer) bool {
 	theirs := peer.network()
 	switch {
-	case peer.Hello.GetRefused():
+	case peer.Hello == nil, peer.Hello.GetRefused():
 		return false
 	case p.Closed, peer.Chosen:
 		return true
@@ -149,8 +147,6 @@ func (p Position) Accepts(peer Peer) bool {
 		return false
 	case theirs.Overlaps(p.Joined), theirs.Overlaps(p.inherited), p.staysLinkedTo(peer):
 		return true
-	case peer.Hello == nil:
-		return p.acceptsOlder(peer)
 	case theirs.Overlaps(without(p.left, Network{p.Self})):
 		// A member that is also in that network is harmless if it carries nothing between them.
 		return peer.Hello.GetSeveral() && slices.Contains(peer.Hello.GetJoined(), p.Self)
@@ -170,16 +166,4 @@ func (p Position) staysLinkedTo(peer Peer) bool {
 // separatedFrom reports that a peer may belong to a network that this home has left or removed from its configuration.
 func (p Position) separatedFrom(peer Peer) bool {
 	return p.HasLeft() || slices.Contains(p.removed, peer.ID)
-}
-
-// acceptsOlder decides about a peer that cannot say what it has joined. If it dialled this node, that may be
-// its bootstrap address, which must keep working.
-func (p Position) acceptsOlder(peer Peer) bool {
-	if p.separatedFrom(peer) {
-		return false
-	}
-	if peer.Dialled {
-		return !peer.Hub && p.Forwards
-	}
-	return true
 }

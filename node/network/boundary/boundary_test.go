@@ -43,15 +43,14 @@ func TestAccepts(t *testing.T) {
 		"an explicit address after leaving":  {withdrawn, memberOf("x", "me"), false},
 		"a former peer that names this node": {moved, memberOf("x", "me", "b.org"), false},
 		"a hub that refuses":                 {member, Peer{ID: "hub", Hello: &karasuv1.Hello{Refused: true}}, false},
-		"an older caller":                    {member, Peer{ID: "x"}, true},
-		"an older caller after a move":       {moved, Peer{ID: "x"}, false},
-		"its own older hub after a move":     {moved, Peer{ID: "hub", Hub: true, Dialled: true}, true},
-		"a remembered older hub":             {alone, Peer{ID: "hub", Hub: true, Dialled: true}, false},
+		"a caller without a greeting":        {member, Peer{ID: "x"}, false},
+		"its own hub without a greeting":     {member, Peer{ID: "hub", Hub: true}, false},
+		"a chosen peer without a greeting":   {member, Peer{ID: "x", Chosen: true}, false},
 		"an unknown hub, at a hub":           {hub, Peer{ID: "x", Hub: true, Hello: &karasuv1.Hello{}}, false},
 		"an earlier hub, at a hub":           {hub, earlierHub, true},
 		"an earlier hub, at a member":        {member, earlierHub, false},
 		"an earlier hub that was removed":    {unlinked, earlierHub, false},
-		"an older neighbour":                 {alone, Peer{ID: "x", Dialled: true}, true},
+		"a neighbour without a greeting":     {alone, Peer{ID: "x"}, false},
 	} {
 		if got := c.at.Accepts(c.peer); got != c.want {
 			t.Errorf("%s: accepted is %t", name, got)

@@ -268,7 +268,7 @@ func (e *Exchange) announceDated(created time.Time, served []commons.Served) err
 	if err != nil {
 		return fmt.Errorf("announcement: %w", err)
 	}
-	return e.Publish(e.ctx, r)
+	return e.Publish(e.ctx, []*commons.Record{r})
 }
 
 // alike reports whether a and b list the same topics, with counts that differ by at most the fraction

@@ -30,7 +30,7 @@ func TestCloneIsToldFromRecovery(t *testing.T) {
 	n, hub := startNode(t, nil), startNode(t, nil)
 	beforeStart := time.Now().Add(-time.Hour)
 	publish := func(revision uint64) {
-		if err := n.ex.Publish(t.Context(), revisionOf(n, revision, beforeStart)); err != nil {
+		if err := n.ex.Publish(t.Context(), []*commons.Record{revisionOf(n, revision, beforeStart)}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -220,20 +220,13 @@ func (e *Exchange) checkRunning() error {
 	return nil
 }
 
-// Publish stores one of this node's records and gossips it. It returns once the record is on disk. The
-// record then reaches every interested node by gossip or by reconciliation. A record that is already
-// stored is gossiped again.
+// Publish stores some of this node's records with few fsync calls, and returns once they are on disk. They then reach
+// every interested node: by gossip, or by reconciliation if they are more than 16. A record that is already stored is
+// gossiped again.
 //
-// The error wraps [ErrOutdated] if the record is not the newest revision of its key. It wraps a
-// [*RefusalError] if other nodes would refuse the record.
-func (e *Exchange) Publish(ctx context.Context, r *commons.Record) error {
-	return e.PublishAll(ctx, []*commons.Record{r})
-}
-
-// PublishAll is like [Exchange.Publish] for many records, which it writes with few fsync calls. If some
-// records are refused or outdated, the rest are still published, and the error wraps every failure. A
-// batch of more than 16 records is sent by reconciliation instead of gossip.
-func (e *Exchange) PublishAll(ctx context.Context, records []*commons.Record) error {
+// If some records fail, the rest are still published. The error wraps [ErrOutdated] for a record that is not the
+// newest revision of its key, and a [*RefusalError] for one that other nodes would refuse.
+func (e *Exchange) Publish(ctx context.Context, records []*commons.Record) error {
 	if err := e.checkRunning(); err != nil {
 		return err
 	}

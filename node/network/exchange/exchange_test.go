@@ -124,35 +124,35 @@ func TestRestartKeepsAndServes(t *testing.T) {
 func TestPublishRefusesWhatOthersWould(t *testing.T) {
 	n := startNode(t, func(o *Options) { o.Quotas.RecordsPerAuthor = 3 })
 	r2 := seal(t, n.key, pagerank, 1, func(r *karasuv1.Record) { r.Revision = 2 })
-	if err := n.ex.Publish(t.Context(), r2); err != nil {
+	if err := n.ex.Publish(t.Context(), []*commons.Record{r2}); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.ex.Publish(t.Context(), r2); err != nil {
+	if err := n.ex.Publish(t.Context(), []*commons.Record{r2}); err != nil {
 		t.Errorf("again: %v", err)
 	}
-	if err := n.ex.Publish(t.Context(), seal(t, n.key, pagerank, 1, nil)); !errors.Is(err, ErrOutdated) {
+	if err := n.ex.Publish(t.Context(), []*commons.Record{seal(t, n.key, pagerank, 1, nil)}); !errors.Is(err, ErrOutdated) {
 		t.Errorf("older revision: %v", err)
 	}
 	old := seal(t, n.key, pagerank, 3, func(r *karasuv1.Record) { r.Created, r.NotAfter = 1000, 2000 })
 	var refusal *RefusalError
-	if err := n.ex.Publish(t.Context(), old); !errors.As(err, &refusal) || refusal.Reason != Expired {
+	if err := n.ex.Publish(t.Context(), []*commons.Record{old}); !errors.As(err, &refusal) || refusal.Reason != Expired {
 		t.Errorf("expired: %v", err)
 	}
 	n.publish(pagerank, 4)
 	n.publish(pagerank, 5)
-	if err := n.ex.Publish(t.Context(), seal(t, n.key, pagerank, 6, nil)); !errors.As(err, &refusal) || refusal.Reason != QuotaCount {
+	if err := n.ex.Publish(t.Context(), []*commons.Record{seal(t, n.key, pagerank, 6, nil)}); !errors.As(err, &refusal) || refusal.Reason != QuotaCount {
 		t.Errorf("over quota: %v", err)
 	}
 }
 
-// TestPublishAllReportsEach checks that PublishAll stores the valid records of a batch and names each
+// TestPublishAllReportsEach checks that Publish stores the valid records of a batch and names each
 // refused record in its error.
 func TestPublishAllReportsEach(t *testing.T) {
 	n := startNode(t, nil)
 	old := seal(t, n.key, pagerank, 1, func(r *karasuv1.Record) { r.Created, r.NotAfter = 1000, 2000 })
 	good := seal(t, n.key, pagerank, 2, nil)
 	bad := seal(t, n.key, pagerank, 3, func(r *karasuv1.Record) { r.Body = []byte("x") })
-	err := n.ex.PublishAll(t.Context(), []*commons.Record{old, nil, bad, good})
+	err := n.ex.Publish(t.Context(), []*commons.Record{old, nil, bad, good})
 	if !n.holds(good) {
 		t.Errorf("the good record is not stored: %v", err)
 	}
@@ -173,7 +173,7 @@ func TestRetractionReachesLateJoiners(t *testing.T) {
 	gone := seal(t, a.key, pagerank, 1, func(r *karasuv1.Record) {
 		r.Kind, r.Body, r.Revision = karasuv1.RecordKind_RECORD_KIND_RETRACTION, nil, 2
 	})
-	if err := a.ex.Publish(t.Context(), gone); err != nil {
+	if err := a.ex.Publish(t.Context(), []*commons.Record{gone}); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "retraction at B", func() bool { return b.holds(gone) })
@@ -261,7 +261,7 @@ func TestClosedExchange(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, err := range map[string]error{
-		"publish": n.ex.Publish(t.Context(), r),
+		"publish": n.ex.Publish(t.Context(), []*commons.Record{r}),
 		"join":    n.ex.Join(pagerank),
 		"sync":    n.ex.SyncNow(t.Context()),
 		"start":   n.ex.Start(t.Context()),
@@ -317,7 +317,7 @@ func TestManyNodesConverge(t *testing.T) {
 			topic.Algorithm = fmt.Sprintf("alg%d", i%3)
 			for k := range records {
 				r := seal(t, n.key, topic, k, nil)
-				if err := n.ex.Publish(t.Context(), r); err != nil {
+				if err := n.ex.Publish(t.Context(), []*commons.Record{r}); err != nil {
 					t.Error(err)
 					return
 				}

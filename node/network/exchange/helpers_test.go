@@ -110,7 +110,7 @@ func (n *node) connect(other *node) {
 func (n *node) publish(topic model.Topic, i int) *commons.Record {
 	n.t.Helper()
 	r := seal(n.t, n.key, topic, i, nil)
-	if err := n.ex.Publish(n.t.Context(), r); err != nil {
+	if err := n.ex.Publish(n.t.Context(), []*commons.Record{r}); err != nil {
 		n.t.Fatal(err)
 	}
 	return r

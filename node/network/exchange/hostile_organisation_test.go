@@ -288,7 +288,7 @@ func TestHostsOfOneOrganisation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return r, nodes[i].ex.Publish(t.Context(), r)
+		return r, nodes[i].ex.Publish(t.Context(), []*commons.Record{r})
 	}
 	var records []*commons.Record
 	for i := range nodes {

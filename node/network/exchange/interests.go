@@ -6,7 +6,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/store/commons"
 )
 
 // ProgramOf returns the pattern of a topic's framework and algorithm on every infrastructure.
@@ -51,14 +50,7 @@ func (e *Exchange) interests() []Pattern {
 
 // ownTopics returns the topics in which the node's organisation has a stored record or retraction, sorted by name.
 func (e *Exchange) ownTopics() (topics []model.Topic) {
-	self := e.opts.Self().Organisation
-	if store, ok := e.opts.Store.(interface {
-		UsageOf(peer.ID) commons.AuthorUsage
-	}); ok {
-		topics = store.UsageOf(self).Topics
-	} else {
-		topics = e.opts.Store.AuthorTopics()[self]
-	}
+	topics = e.opts.Store.UsageOf(e.opts.Self().Organisation).Topics
 	slices.SortFunc(topics, compareTopics)
 	return topics
 }

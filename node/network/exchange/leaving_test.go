@@ -34,7 +34,7 @@ func TestNothingLeavesUnnoted(t *testing.T) {
 	eventually(t, "both are in the topic", func() bool { return a.holds(first) && len(a.ex.TopicPeers(pagerank)) == 1 })
 
 	r := seal(t, a.key, pagerank, 1, nil)
-	if err := a.ex.Publish(t.Context(), r); !errors.Is(err, noDisk) || !strings.Contains(err.Error(), "stored, but not gossiped") {
+	if err := a.ex.Publish(t.Context(), []*commons.Record{r}); !errors.Is(err, noDisk) || !strings.Contains(err.Error(), "stored, but not gossiped") {
 		t.Errorf("published with %v", err)
 	}
 	_ = a.ex.SyncNow(t.Context()) // fails, unless another session is already running

@@ -47,6 +47,10 @@ func (m *memory) Sent(n int)            { m.sent += n }
 func (m *memory) Since() commons.Day    { return m.firstDay }
 func (m *memory) Index() *commons.Index { return m.index }
 
+func (*memory) offers(model.Topic, commons.ID) bool { return true }
+func (*memory) isPartial() bool                     { return false }
+func (*memory) statedRecords() map[model.Topic]int  { return nil }
+
 func (m *memory) Claim(ids []commons.ID) (fetch []commons.ID, busy int) {
 	for _, id := range ids {
 		if _, ok := m.held[id]; !ok {

@@ -78,10 +78,12 @@ type Store interface {
 	Served() []commons.Served
 	// Index returns the index of stored records that range-based set reconciliation uses.
 	Index() *commons.Index
-	// Authors returns the number and size of the stored records of each author.
-	Authors() map[peer.ID]commons.AuthorInfo
-	// AuthorTopics lists, for each author, the topics in which the author has stored records.
-	AuthorTopics() map[peer.ID][]model.Topic
+	// Usage returns the size of the store, at a cost that does not grow with it.
+	Usage() commons.Usage
+	// UsageOf returns what is stored of one author.
+	UsageOf(author peer.ID) commons.AuthorUsage
+	// ReplacedBytes returns the size of the earlier revision that storing a record would delete.
+	ReplacedBytes(r *commons.Record) int
 	// Subscribe returns a channel that signals changes, and a function that
 	// unsubscribes.
 	Subscribe() (<-chan struct{}, func())

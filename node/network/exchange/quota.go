@@ -106,7 +106,6 @@ type usage struct {
 	self func() commons.Writer
 
 	mu      sync.Mutex
-	counts  counter
 	counted time.Time
 	total   commons.Usage
 	// accounts holds the authors that have had a record accepted since the last recount.
@@ -204,11 +203,7 @@ func isUpkeep(r *commons.Record) bool {
 // growth returns the bytes by which storing r enlarges the commons. It is never negative, because several
 // revisions in one batch would each be credited with the same stored record.
 func (u *usage) growth(r *commons.Record) int64 {
-	size := len(r.Envelope)
-	if store, ok := u.store.(interface{ ReplacedBytes(*commons.Record) int }); ok {
-		size -= store.ReplacedBytes(r)
-	}
-	return int64(max(size, 0))
+	return int64(max(len(r.Envelope)-u.store.ReplacedBytes(r), 0))
 }
 
 // accountOf returns an author's usage. The caller holds u.mu.
@@ -216,7 +211,7 @@ func (u *usage) accountOf(author peer.ID) *account {
 	if a := u.accounts[author]; a != nil {
 		return a
 	}
-	stored := u.counts.UsageOf(author)
+	stored := u.store.UsageOf(author)
 	a := &account{records: stored.Records, bytes: stored.Bytes, topics: make(map[model.Topic]struct{}), isCounted: stored.Records > 0}
 	for _, t := range stored.Topics {
 		a.add(t)
@@ -263,7 +258,7 @@ func (u *usage) stored(now time.Time) commons.Usage {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.recount(now)
-	return u.counts.Usage()
+	return u.store.Usage()
 }
 
 // countNow recounts the stored records, regardless of when they were last
@@ -281,8 +276,8 @@ func (u *usage) recount(now time.Time) {
 	if now.Sub(u.counted).Abs() < usageInterval {
 		return
 	}
-	u.counted, u.counts = now, counterOf(u.store)
-	u.total = u.counts.Usage()
+	u.counted = now
+	u.total = u.store.Usage()
 	clear(u.accounts)
 	maps.DeleteFunc(u.buckets, func(_ peer.ID, b *bucket) bool { return now.Sub(b.used) > bucketIdle })
 }

@@ -26,7 +26,7 @@ func TestOwnRecordsPassForeignQuotas(t *testing.T) {
 			}
 			r := n.publish(pagerank, 1)
 			gone := seal(t, n.key, pagerank, 1, retraction(2))
-			if err := n.ex.Publish(t.Context(), gone); err != nil || !n.holds(gone) || n.holds(r) {
+			if err := n.ex.Publish(t.Context(), []*commons.Record{gone}); err != nil || !n.holds(gone) || n.holds(r) {
 				t.Errorf("retraction: %v", err)
 			}
 			if refusal := n.ex.validator.judge(seal(t, newKey(t), pagerank, 2, nil), pagerank, Sync); refusal == nil {
@@ -36,7 +36,7 @@ func TestOwnRecordsPassForeignQuotas(t *testing.T) {
 	}
 }
 
-// TestOwnLimitHoldsWithinABatch checks that PublishAll enforces the per-author quota within a single
+// TestOwnLimitHoldsWithinABatch checks that Publish enforces the per-author quota within a single
 // batch. Peers would refuse the excess records.
 func TestOwnLimitHoldsWithinABatch(t *testing.T) {
 	n := startNode(t, func(o *Options) { o.Quotas.RecordsPerAuthor = 3 })
@@ -44,7 +44,7 @@ func TestOwnLimitHoldsWithinABatch(t *testing.T) {
 	for i := range 5 {
 		all = append(all, seal(t, n.key, pagerank, i, nil))
 	}
-	err := n.ex.PublishAll(t.Context(), all)
+	err := n.ex.Publish(t.Context(), all)
 	var refusal *RefusalError
 	if !errors.As(err, &refusal) || refusal.Reason != QuotaCount || !n.holds(all[:3]...) || n.holds(all[3]) || n.holds(all[4]) {
 		t.Errorf("error %v, want three held and two refused for %s", err, QuotaCount)

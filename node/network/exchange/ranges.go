@@ -165,8 +165,8 @@ func (w *walk) localTopicTags(isCompared func(model.Topic) bool) []*karasuv1.Syn
 		rand.Shuffle(len(mixed), func(i, j int) { mixed[i], mixed[j] = mixed[j], mixed[i] })
 	}
 	var records map[model.Topic]int
-	if r, ok := w.r.(selective); ok && w.res.Partial {
-		records = r.statedRecords()
+	if w.res.Partial {
+		records = w.r.statedRecords()
 	}
 	var out []*karasuv1.SyncTopicTag
 	for _, p := range held {

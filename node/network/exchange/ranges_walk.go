@@ -209,7 +209,7 @@ func (w *walk) offerSome(r commons.Range, localCount int, peerTags map[uint64]st
 			delete(peerTags, tag)
 			continue
 		}
-		if !wanted || !w.mayOffer(r.Topic, id) {
+		if !wanted || !w.r.offers(r.Topic, id) {
 			continue
 		}
 		if capacity == 0 {
@@ -225,7 +225,7 @@ func (w *walk) offerSome(r commons.Range, localCount int, peerTags map[uint64]st
 // peer reports missing.
 func (w *walk) answerLack(h peerRange) {
 	for _, id := range w.index.IDs(h.at, 0, maxList) {
-		if slices.Contains(h.tags, w.key.ofID(id)) && w.mayOffer(h.at.Topic, id) {
+		if slices.Contains(h.tags, w.key.ofID(id)) && w.r.offers(h.at.Topic, id) {
 			if w.offersSent == maxSessionWants {
 				w.res.More = true
 				return

@@ -47,8 +47,6 @@ type opening struct {
 	nonce    [nonceSize]byte
 	patterns []Pattern
 	firstDay commons.Day
-	// keepsLasting is false for releases up to 0.8.0.
-	keepsLasting bool
 	// holdsOnlyWanted and isPartial are set only by an initiator; see SyncOpen in sync.proto.
 	holdsOnlyWanted, isPartial bool
 }
@@ -64,7 +62,7 @@ func newOpening(w *walk, patterns []Pattern) opening {
 // newInitialOpening is newOpening for the initiator, which also chooses the scope of the session.
 func newInitialOpening(w *walk, patterns []Pattern) opening {
 	o := newOpening(w, patterns)
-	if r, ok := w.r.(selective); ok && r.isPartial() {
+	if w.r.isPartial() {
 		o.isPartial, o.root = true, commons.Fingerprint{} // a root that differs makes the peer list its topics
 		return o
 	}
@@ -120,15 +118,12 @@ func (w *walk) readOpening() (o opening, tags []topicTag, err error) {
 	if err == nil && !opened {
 		err = fmt.Errorf("%w: missing opening message", ErrProtocol)
 	}
-	if err == nil {
-		w.adaptTo(o)
-	}
 	w.res.More = more
 	return o, tags, err
 }
 
 func parseOpening(m *karasuv1.SyncOpen) (opening, error) {
-	o := opening{firstDay: commons.Day(m.GetSinceDay()), keepsLasting: m.GetKeepsLasting(), holdsOnlyWanted: m.GetHoldsOnlyWanted(), isPartial: m.GetIsPartial()}
+	o := opening{firstDay: commons.Day(m.GetSinceDay()), holdsOnlyWanted: m.GetHoldsOnlyWanted(), isPartial: m.GetIsPartial()}
 	root, nonce := m.GetRoot(), m.GetNonce()
 	validRoot := len(root) == 0 || len(root) == len(o.root)
 	if !validRoot || len(nonce) != nonceSize || o.firstDay > commons.MaxDay {

@@ -98,14 +98,12 @@ type Delivery struct {
 	Missing int
 }
 
-// Deliver sends stored records to the connected peers, and waits until they confirm them or ctx is done. It
-// returns one result for each peer, sorted by id. While sending is paused, it returns none.
-func (e *Exchange) Deliver(ctx context.Context, records []commons.Entry) []Delivery {
-	return e.DeliverAmong(ctx, records, func(peer.ID) bool { return true })
-}
+// AllPeers makes [Exchange.Deliver] send to every connected peer.
+func AllPeers(peer.ID) bool { return true }
 
-// DeliverAmong is like [Exchange.Deliver], but only for some of the connected peers.
-func (e *Exchange) DeliverAmong(ctx context.Context, records []commons.Entry, isRecipient func(peer.ID) bool) []Delivery {
+// Deliver sends stored records to some of the connected peers, and waits until they confirm them or ctx is done. It
+// returns one result for each peer, sorted by id. While sending is paused, it returns none.
+func (e *Exchange) Deliver(ctx context.Context, records []commons.Entry, isRecipient func(peer.ID) bool) []Delivery {
 	if len(records) == 0 || e.checkRunning() != nil || e.opts.Held() {
 		return nil
 	}

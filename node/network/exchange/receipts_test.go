@@ -78,7 +78,7 @@ func TestDeliverReportsWhatEachPeerStored(t *testing.T) {
 
 	want := []Delivery{{Peer: hub.net.ID(), Stored: 2}, {Peer: selective.net.ID(), Stored: 1}, {Peer: refusing.net.ID(), Missing: 2}}
 	slices.SortFunc(want, func(a, b Delivery) int { return strings.Compare(string(a.Peer), string(b.Peer)) })
-	if diff := cmp.Diff(want, author.ex.Deliver(t.Context(), author.db.Usable(nil))); diff != "" {
+	if diff := cmp.Diff(want, author.ex.Deliver(t.Context(), author.db.Usable(nil), AllPeers)); diff != "" {
 		t.Errorf("deliveries (-want +got):\n%s", diff)
 	}
 }

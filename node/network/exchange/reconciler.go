@@ -99,4 +99,10 @@ type Replica interface {
 	Admit(ctx context.Context, topicByID map[commons.ID]model.Topic, envelopes [][]byte) (stored, refused int, err error)
 	// Sent adds n to the count of records sent to peers.
 	Sent(n int)
+	// offers reports whether the peer may have a stored record.
+	offers(topic model.Topic, id commons.ID) bool
+	// isPartial reports that this side initiates a partial session.
+	isPartial() bool
+	// statedRecords returns the numbers of records that this side reveals of its topics.
+	statedRecords() map[model.Topic]int
 }

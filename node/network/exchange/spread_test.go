@@ -30,7 +30,7 @@ func TestLargeBatchIsReconciled(t *testing.T) {
 	for i := range maxGossipBatch + 1 {
 		batch = append(batch, seal(t, a.key, pagerank, 1+i, nil))
 	}
-	if err := a.ex.PublishAll(t.Context(), batch); err != nil {
+	if err := a.ex.Publish(t.Context(), batch); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the batch arrives", func() bool { return c.holds(batch...) })

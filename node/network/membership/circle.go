@@ -60,18 +60,13 @@ type Store interface {
 	// DropSince deletes received records of organisations that were created at a time or
 	// later.
 	DropSince(since map[peer.ID]time.Time) (int, error)
+	// DropPastShortExpiry ends the lasting records of some authors. Those of a removed member do not last, because it
+	// can no longer retract them.
+	DropPastShortExpiry(ofAuthor func(peer.ID) bool) (int, error)
 	NextRevision(by commons.Writer, topic model.Topic, key string) uint64
 	SigningRevision(next uint64) uint64
 	Subscribe() (<-chan struct{}, func())
 }
-
-// lastingStore is a [Store] that keeps lasting records. Those of a removed member do not last, because it
-// can no longer retract them.
-type lastingStore interface {
-	DropPastShortExpiry(ofAuthor func(peer.ID) bool) (int, error)
-}
-
-var _ lastingStore = (*commons.DB)(nil)
 
 // Options of a [Circle].
 type Options struct {
@@ -346,9 +341,9 @@ func (c *Circle) drop(s *state) error {
 		return nil
 	}
 	n, err := c.Store.DropSince(since)
-	if store, keepsLasting := c.Store.(lastingStore); keepsLasting && err == nil {
+	if err == nil {
 		var outlasted int
-		outlasted, err = store.DropPastShortExpiry(func(author peer.ID) bool {
+		outlasted, err = c.Store.DropPastShortExpiry(func(author peer.ID) bool {
 			_, removed := since[author]
 			return removed
 		})

@@ -19,6 +19,14 @@ import (
 // ErrOtherNetwork means that a peer is not in a network that this node has joined.
 var ErrOtherNetwork = errors.New("the peer is in another network, or has left this one")
 
+// ErrNoGreeting means that a peer cannot say which network it is in.
+var ErrNoGreeting = errors.New("the peer does not say which network it is in; it needs Karasu 0.9.0 or later")
+
+// isOutside reports whether an error says that the boundary refuses a peer.
+func isOutside(err error) bool {
+	return errors.Is(err, ErrOtherNetwork) || errors.Is(err, ErrNoGreeting)
+}
+
 const (
 	// helloAttempts is how often a greeting is tried. A busy peer may lack the resources for a stream.
 	helloAttempts = 3
@@ -76,6 +84,9 @@ func (n *Network) decide(c network.Conn) error {
 		}
 		hello, err = n.askHello(c)
 	}
+	if hello == nil {
+		return ErrNoGreeting
+	}
 	n.awaitIdentify(c)
 	other, position := n.describe(c, hello), n.position()
 	if !position.Accepts(other) {
@@ -109,7 +120,7 @@ func (n *Network) describe(c network.Conn, hello *karasuv1.Hello) boundary.Peer 
 	id := c.RemotePeer()
 	return boundary.Peer{
 		ID: id.String(), Hello: hello, Hub: hello.GetHub() || n.offersRelay(id),
-		Dialled: c.Stat().Direction == network.DirOutbound, Chosen: n.isChosen(id), Earlier: n.good.isEarlier(id),
+		Chosen: n.isChosen(id), Earlier: n.good.isEarlier(id),
 	}
 }
 
@@ -124,7 +135,7 @@ func (n *Network) isChosen(id peer.ID) bool {
 func (n *Network) dismiss(c network.Conn, reason error) {
 	n.logger.Debug("not exchanging with a peer", "peer", c.RemotePeer(), "reason", reason)
 	wait := helloPause
-	isCaller := errors.Is(reason, ErrOtherNetwork) && c.Stat().Direction == network.DirInbound
+	isCaller := isOutside(reason) && c.Stat().Direction == network.DirInbound
 	if isCaller || errors.Is(reason, ErrNotAllowed) {
 		wait = guestTimeout
 	}

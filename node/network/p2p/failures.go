@@ -106,7 +106,7 @@ func (n *Network) dialMember(info peer.AddrInfo) error {
 // [ErrOtherNetwork], since a connection whose greeting fails is closed and dialled again.
 func (n *Network) awaitDecision(ctx context.Context, id peer.ID) error {
 	for _, c := range n.host.Network().ConnsToPeer(id) {
-		if err := n.awaitAdmission(ctx, c); errors.Is(err, ErrOtherNetwork) {
+		if err := n.awaitAdmission(ctx, c); isOutside(err) {
 			return err
 		}
 	}

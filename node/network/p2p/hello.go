@@ -30,7 +30,7 @@ func (n *Network) hello(to peer.ID) *karasuv1.Hello {
 	return m
 }
 
-// askHello greets the peer of a connection. It returns nil if the peer's release does not know the protocol.
+// askHello greets the peer of a connection. It returns nil if the peer does not know the protocol.
 func (n *Network) askHello(c network.Conn) (*karasuv1.Hello, error) {
 	return n.greet(c, n.hello(c.RemotePeer()))
 }

@@ -209,7 +209,7 @@ func TestAskOverview(t *testing.T) {
 		return AskOverview(t.Context(), nil, peer.AddrInfo{ID: hub.ID(), Addrs: hub.Host().Addrs()})
 	}
 	if _, err := ask(); !errors.Is(err, ErrNoOverview) {
-		t.Errorf("earlier release: error %v, want %v", err, ErrNoOverview)
+		t.Errorf("without an overview: error %v, want %v", err, ErrNoOverview)
 	}
 	for size, fits := range map[int]bool{0: true, maxOverview: true, maxOverview + 1: false} {
 		sent := slices.Repeat([]byte{'x'}, size)

@@ -14,8 +14,7 @@ import (
 	"github.com/multiformats/go-multistream"
 )
 
-// ErrNoOverview means that a peer accepted the connection but does not support [AskOverview]. That is the
-// case for releases up to 0.3.0.
+// ErrNoOverview means that a peer accepted the connection but does not answer [AskOverview], as after leaving its network.
 var ErrNoOverview = errors.New("the peer does not describe its network")
 
 const (

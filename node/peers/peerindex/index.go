@@ -23,7 +23,12 @@ import (
 
 // Commons is what an index needs of the shared records.
 type Commons interface {
-	Usable(match func(model.Topic) bool) []commons.Entry
+	TopicsOfOthers(self commons.Writer) []commons.PeerTopic
+	IDsOfOthers(self commons.Writer, topic model.Topic, limit int) []commons.ID
+	// Subscribe signals changes; the function ends the subscription.
+	Subscribe() (<-chan struct{}, func())
+	// Now is the time by which records expire. That is the one change without a signal.
+	Now() time.Time
 	Get(id commons.ID) (*commons.Record, error)
 }
 
@@ -38,20 +43,11 @@ type Sources struct {
 	Catalog *catalog.Catalog
 }
 
-// watchedCommons is the optional part of [Commons] that signals changes. Without it, every call lists
-// all records.
-type watchedCommons interface {
-	Subscribe() (<-chan struct{}, func())
-	// Now is the time by which records expire. That is the one change without a signal.
-	Now() time.Time
-}
-
 // Index keeps peers' records decoded and grouped, so that a call does no work for those that
 // have not changed. It decodes a program only when that is asked for. It is safe for concurrent use.
 type Index struct {
 	sources     Sources
 	unsubscribe func()
-	lister      lister
 	// ownPools has the pools without any peer's job.
 	ownPools poolCache
 	// asked has the name of each published program whose pool has been needed.
@@ -62,7 +58,7 @@ type Index struct {
 	shelves map[labels.Program]*shelf
 	// programs has the program of each of their topics.
 	programs map[model.Topic]labels.Program
-	// changed signals that shelves is outdated. It is nil if the commons cannot tell.
+	// changed signals that shelves is outdated.
 	changed <-chan struct{}
 	// isCurrent is true if shelves was complete for the writer self at the time built.
 	isCurrent bool
@@ -72,22 +68,13 @@ type Index struct {
 
 // New returns an index that decodes records when they are first needed. The caller must close it.
 func New(sources Sources) *Index {
-	x := &Index{sources: sources, unsubscribe: func() {}, lister: listerOf(sources.Commons)}
-	if c, isWatched := sources.Commons.(watchedCommons); isWatched {
-		x.changed, x.unsubscribe = c.Subscribe()
-	}
+	x := &Index{sources: sources}
+	x.changed, x.unsubscribe = sources.Commons.Subscribe()
 	return x
 }
 
 // Close ends the subscription to the commons.
 func (x *Index) Close() { x.unsubscribe() }
-
-func (x *Index) now() time.Time {
-	if c, ok := x.sources.Commons.(watchedCommons); ok {
-		return c.Now()
-	}
-	return time.Time{}
-}
 
 // Labels returns every label under which peers have published. It decodes nothing.
 func (x *Index) Labels() (all []labels.Label) {
@@ -140,7 +127,7 @@ func (x *Index) read(match func(labels.Program) bool, decode decoder) ([]*Progra
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	programs, err := x.readListed(match, decode)
-	now := x.now()
+	now := x.sources.Commons.Now()
 	if slices.ContainsFunc(programs, func(p *Program) bool { return !p.expires.IsZero() && !now.Before(p.expires) }) {
 		x.isCurrent = false
 		return x.readListed(match, decode)

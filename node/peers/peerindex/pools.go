@@ -83,14 +83,9 @@ func (x *Index) Pool(name labels.Program, infrastructure string, own []search.Su
 // FitFunc calls [Index.Pool] as the next question about a label would, so that the pool is cached.
 type FitFunc func(ctx context.Context, label labels.Label, accelerated bool)
 
-// FitOnChange keeps the pools of the large programs that have been asked about current, until ctx ends. It returns
-// at once if the commons does not signal changes.
+// FitOnChange keeps the pools of the large programs that have been asked about current, until ctx ends.
 func (x *Index) FitOnChange(ctx context.Context, fit FitFunc) {
-	c, isWatched := x.sources.Commons.(watchedCommons)
-	if !isWatched {
-		return
-	}
-	changed, unsubscribe := c.Subscribe()
+	changed, unsubscribe := x.sources.Commons.Subscribe()
 	defer unsubscribe()
 	for rest(ctx, minBackgroundPause) {
 		x.fitLargePools(ctx, fit)

@@ -10,47 +10,6 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// lister lists peers' records topic by topic, as [commons.DB] does.
-type lister interface {
-	TopicsOfOthers(self commons.Writer) []commons.PeerTopic
-	IDsOfOthers(self commons.Writer, topic model.Topic, limit int) []commons.ID
-}
-
-// listerOf returns the commons itself if it is a lister.
-func listerOf(c Commons) lister {
-	if l, ok := c.(lister); ok {
-		return l
-	}
-	return &wholeLister{commons: c}
-}
-
-// wholeLister is the lister of a commons that can only list all records, the node's own included. It cannot tell
-// which topics have changed, so each listing gives all of them a new version.
-type wholeLister struct {
-	commons Commons
-	version uint64
-	ids     map[model.Topic][]commons.ID
-}
-
-func (l *wholeLister) TopicsOfOthers(commons.Writer) (topics []commons.PeerTopic) {
-	l.ids = map[model.Topic][]commons.ID{}
-	for _, e := range l.commons.Usable(nil) {
-		if e.Topic != commons.ControlTopic() {
-			l.ids[e.Topic] = append(l.ids[e.Topic], e.ID)
-		}
-	}
-	for topic, ids := range l.ids {
-		l.version++
-		slices.SortFunc(ids, commons.CompareIDs)
-		topics = append(topics, commons.PeerTopic{Topic: topic, Records: len(ids), Version: l.version})
-	}
-	return topics
-}
-
-func (l *wholeLister) IDsOfOthers(_ commons.Writer, topic model.Topic, limit int) []commons.ID {
-	return l.ids[topic][:min(len(l.ids[topic]), limit)]
-}
-
 // shelf has one program's topics, and keeps what has been listed and decoded of their records.
 type shelf struct {
 	// topics are sorted by version.
@@ -72,19 +31,18 @@ func (x *Index) isOutdated(self commons.Writer, now time.Time) bool {
 		x.isCurrent = false
 	default:
 	}
-	mayHaveNewRecords := !x.isCurrent || x.changed == nil
 	// A clock that was set back can make an expired record usable again.
-	return mayHaveNewRecords || self != x.self || now.Before(x.built)
+	return !x.isCurrent || self != x.self || now.Before(x.built)
 }
 
 // list brings the shelves up to date with every record that was stored before the call. A program whose topics have not
 // changed keeps its list of records. The caller holds x.mu.
 func (x *Index) list() {
-	self, now := x.sources.Self(), x.now()
+	self, now := x.sources.Self(), x.sources.Commons.Now()
 	if !x.isOutdated(self, now) {
 		return
 	}
-	topics := x.lister.TopicsOfOthers(self)
+	topics := x.sources.Commons.TopicsOfOthers(self)
 	slices.SortFunc(topics, func(a, b commons.PeerTopic) int { return cmp.Compare(a.Version, b.Version) })
 	shelves, programs := make(map[labels.Program]*shelf, len(x.shelves)), make(map[model.Topic]labels.Program, len(topics))
 	for _, t := range topics {
@@ -113,7 +71,7 @@ func (x *Index) lowestIDs(s *shelf, limit int) []commons.ID {
 	if s.listedUpTo < limit {
 		s.ids, s.listedUpTo = nil, limit
 		for _, t := range s.topics {
-			s.ids = append(s.ids, x.lister.IDsOfOthers(x.self, t.Topic, limit)...)
+			s.ids = append(s.ids, x.sources.Commons.IDsOfOthers(x.self, t.Topic, limit)...)
 		}
 		slices.SortFunc(s.ids, commons.CompareIDs)
 	}

@@ -42,7 +42,7 @@ func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic,
 		return t, nil
 	}
 	if a, ok := r.peers.(*advisor.Advisor); ok {
-		t.supports, err = a.Related(ctx, topic)
+		t.supports, err = a.Related(ctx, topic.Workload())
 		for _, s := range t.supports {
 			if s.Runtime != nil { // its pseudonym is the record's ID
 				t.revision += uint64(crc32.ChecksumIEEE([]byte(s.Summary.Pseudonym)))

@@ -101,7 +101,7 @@ func TestCommandsAgree(t *testing.T) {
 			}
 			sweep := must(s.advisor.Sweep(ctx, &karasuv1.SweepRequest{Target: job, DeadlineSeconds: target})).GetAnswer().GetChoice()
 			check("sweep", sweep.GetNodes(), sweep.GetRuntimeSeconds(), true)
-			if p := must(s.advisor.Start(ctx, settings())).GetNext().GetPrediction(); p != nil {
+			if p := must(s.advisor.StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings()})).GetNext().GetPrediction(); p != nil {
 				seconds := p.GetRuntimeSeconds()
 				if a.GetScalingBasis() != "stages" { // the trial then has the search's own, wider forecast
 					predicted := must(s.advisor.Predict(ctx, &karasuv1.PredictRequest{Target: job, Nodes: p.GetConfiguration().GetScaleOut()})).GetPrediction()

@@ -61,7 +61,7 @@ func (l *ledger) viewOf(ctx context.Context, selected []model.Run) (*view, error
 	w, _ := l.workload()
 	v.request.Machines = platform.ApplyPricing(l.state.GetSettings().GetPricing(), jobs.Machines(l.advisor.Catalog, w.Infrastructure))
 	v.request.Labels = l.advisor.Labels
-	v.request.Related, err = l.advisor.RelatedTo(ctx, w)
+	v.request.Related, err = l.advisor.Related(ctx, w)
 	return v, err
 }
 

@@ -12,7 +12,7 @@ import (
 
 // Preview returns the records that would be published for some runs.
 func Preview(ctx context.Context, p *share.Publisher, runs []model.Run, trial share.Trial) (*share.Preview, error) {
-	return p.PreviewSource(ctx, source(share.GroupRuns(runs)), trial)
+	return p.Preview(ctx, source(share.GroupRuns(runs)), trial)
 }
 
 // Refresh publishes the records of some runs at once, and retracts all others.

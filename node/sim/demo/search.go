@@ -125,7 +125,7 @@ func (m *member) price(infrastructure string) func(model.Configuration) (float64
 // trace plays one search to its end.
 func (m *member) trace(ctx context.Context, truth *oracle, mode string, steps int) (*Search, error) {
 	settings := truth.settings(mode)
-	state, err := m.app.Advisor().Start(ctx, settings)
+	state, err := m.app.Advisor().StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
 	if err != nil {
 		return nil, err
 	}

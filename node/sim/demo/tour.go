@@ -172,7 +172,7 @@ func (o *oracle) trialOn(size *karasuv1.Configuration) (Trial, error) {
 func (m *member) completeStory(ctx context.Context, s *Story, truth *oracle, maxTrials int) error {
 	settings := truth.settings("network")
 	job := settings.GetWorkload().GetJob()
-	state, err := m.app.Advisor().Start(ctx, settings)
+	state, err := m.app.Advisor().StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
 	if err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ func (n *node) publish(ctx context.Context, drafts []draft) ([]*commons.Record, 
 	}
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	if err := n.ex.PublishAll(ctx, records); err != nil {
+	if err := n.ex.Publish(ctx, records); err != nil {
 		return nil, err
 	}
 	return records, nil

@@ -6,14 +6,9 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search"
 )
 
-// Candidates lists the configurations of a table, in the order of its rows, with what the
-// built-in catalog knows of them. The error is that of [catalog.Catalog.Lookup].
-func Candidates(runs []model.Run) ([]search.Candidate, error) {
-	return CandidatesFrom(catalog.Builtin(), runs)
-}
-
-// CandidatesFrom is [Candidates] with another catalog.
-func CandidatesFrom(known *catalog.Catalog, runs []model.Run) ([]search.Candidate, error) {
+// Candidates lists the configurations of a table, in the order of its rows, with what a
+// catalog knows of them. The error is that of [catalog.Catalog.Lookup].
+func Candidates(known *catalog.Catalog, runs []model.Run) ([]search.Candidate, error) {
 	seen := map[model.Configuration]bool{}
 	var out []search.Candidate
 	for _, r := range runs {

@@ -93,7 +93,7 @@ func newJobsTable(a *cmdutil.App, options cmdutil.TableFlags, catalogs []string,
 	if omitted > 0 {
 		a.Note("%s: ignoring %s that completed on fewer than two sizes", flag, report.Counted(omitted, "workload"))
 	}
-	candidates, err := replay.CandidatesFrom(known, runs)
+	candidates, err := replay.Candidates(known, runs)
 	if err != nil {
 		return nil, err
 	}

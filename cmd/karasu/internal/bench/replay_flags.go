@@ -102,7 +102,7 @@ func (f replayFlags) readTables(a *cmdutil.App, config *replay.Config) error {
 		if err != nil {
 			return nil, nil, err
 		}
-		candidates, err := replay.CandidatesFrom(known, runs)
+		candidates, err := replay.Candidates(known, runs)
 		return runs, candidates, err
 	}
 	if config.Runs, config.Candidates, err = read("--runs", f.Runs); err != nil || f.Supports == "" {

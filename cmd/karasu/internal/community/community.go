@@ -45,7 +45,7 @@ type Hub struct {
 }
 
 // Open reports that the hub accepted a stranger's connection.
-func (h Hub) Open() bool { return h.Err == nil || errors.Is(h.Err, p2p.ErrNoOverview) }
+func (h Hub) Open() bool { return h.Err == nil }
 
 // IsAddress reports whether an argument of karasu join is meant as a name or an address. An
 // invitation contains neither a dot nor a slash.

@@ -52,7 +52,7 @@ func publicTable(t *testing.T, name, pattern, catalogFile string) *Table {
 		runs = append(runs, report.Runs...)
 	}
 	runs, _ = AsNewJobs(runs)
-	candidates, err := replay.CandidatesFrom(known, runs)
+	candidates, err := replay.Candidates(known, runs)
 	check(err)
 	table, err := NewTable(runs, candidates)
 	check(err)

@@ -83,7 +83,7 @@ func printSuccession(w *bytes.Buffer, m *karasuv1.ListMembersResponse, now time.
 	case until < now.Unix():
 		fmt.Fprintf(w, "The founders' list expired on %s; the remaining admins run the circle.\n", report.Day(until))
 	default:
-		fmt.Fprintf(w, "The founders' list expires on %s. Unless a founder renews it, members on 0.3.0 or earlier drop out then.\n", report.Day(until))
+		fmt.Fprintf(w, "The founders' list expires on %s. The remaining admins then run the circle.\n", report.Day(until))
 	}
 }
 

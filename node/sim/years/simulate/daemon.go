@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -26,6 +25,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
+	"github.com/karasu-project/karasu/store/commons/commonstest"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -45,7 +45,7 @@ func live(ctx context.Context, y *years.Year) (*years.Life, error) {
 
 // tune runs one life on a daemon of its own.
 func tune(ctx context.Context, l *lives.Life) (*lives.Record, error) {
-	return withDaemon(ctx, nil, func(d *daemon) (*lives.Record, error) { return lives.Live(ctx, l, d) })
+	return withDaemon(ctx, published{}, func(d *daemon) (*lives.Record, error) { return lives.Live(ctx, l, d) })
 }
 
 func withDaemon[T any](ctx context.Context, received published, use func(*daemon) (*T, error)) (_ *T, err error) {
@@ -68,7 +68,7 @@ func withDaemon[T any](ctx context.Context, received published, use func(*daemon
 
 // StartSearch implements [lives.Daemon].
 func (d *daemon) StartSearch(ctx context.Context, settings *karasuv1.SearchSettings) (*karasuv1.SearchState, error) {
-	return d.advisor.Start(ctx, settings)
+	return d.advisor.StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
 }
 
 // ReportTrial implements [lives.Daemon].
@@ -132,7 +132,7 @@ func lookup(infrastructure, name string) (resources model.Resources, public, kno
 }
 
 // published holds the summaries of peers' runs, as the commons would.
-type published []*commons.Record
+type published struct{ commonstest.Records }
 
 func publish(byPeer [][]model.Run) (p published) {
 	for i, runs := range byPeer {
@@ -141,29 +141,10 @@ func publish(byPeer [][]model.Run) (p published) {
 		for _, d := range drafts {
 			r := &commons.Record{ID: sha256.Sum256(fmt.Append(nil, name, d.Key)), Author: peer.ID(name), Organisation: name}
 			r.Topic, r.Kind, r.Key, r.Body = d.Topic, d.Kind, d.Key, d.Body
-			p = append(p, r)
+			p.Records = append(p.Records, r)
 		}
 	}
 	return p
-}
-
-// Usable lists the records of matching topics; nil matches all.
-func (p published) Usable(match func(model.Topic) bool) (out []commons.Entry) {
-	for _, r := range p {
-		if match == nil || match(r.Topic) {
-			out = append(out, commons.Entry{ID: r.ID, Topic: r.Topic})
-		}
-	}
-	return out
-}
-
-// Get returns one record.
-func (p published) Get(id commons.ID) (*commons.Record, error) {
-	i := slices.IndexFunc(p, func(r *commons.Record) bool { return r.ID == id })
-	if i < 0 {
-		return nil, commons.ErrNotFound
-	}
-	return p[i], nil
 }
 
 // For returns no runtime models, since the peers publish none.
