@@ -29,17 +29,13 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	withCommands, err := a.jobsWithCommands(ctx)
-	if err != nil {
-		return nil, err
-	}
 	retracted, err := a.private.Retracted(ctx)
 	if err != nil {
 		return nil, err
 	}
 	members, _, _ := a.circle.Members()
 	return slices.Concat(doctor.Diagnose(ctx, doctor.Daemon{
-		Members: members, ExpiringBefore: a.commons.ExpiringBefore, Now: a.commons.Now(), WithCommands: withCommands,
+		Members: members, ExpiringBefore: a.commons.ExpiringBefore, Now: a.commons.Now(),
 		UnfinishedDeparture: a.unfinishedDeparture(), RetractedTopics: retracted.Topics, RetractedAgain: a.sharing.RetractedAgain(),
 		Config: a.config, ConfigChanged: changed, Network: a.network, Exchange: a.exchange, OverQuota: a.sharing.Publisher().OverQuota(),
 		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Doubts: doubts, Watched: a.importer.WatchStatus(), Credentials: a.credentials(), Appointments: a.circle.Appointments(),

@@ -7,7 +7,6 @@ import (
 	"github.com/karasu-project/karasu/node/api/transfer"
 	"github.com/karasu-project/karasu/node/platform/definition"
 	"github.com/karasu-project/karasu/node/production/taskmatch"
-	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -28,8 +27,6 @@ func (a *App) mountServices() {
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active, NeverLeft: a.neverLeft, AwaitPublication: a.sharing.PublishDue}
 	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels, AwaitRecords: a.awaitRecords, Fetch: a.fetchUnused}
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
-	conventions := tuning.Conventions{DB: a.private, HomeIsOlder: a.config.Share.Accelerators == nil}
-	a.server.Mount(karasuv1connect.NewConventionServiceHandler(conventions, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewCorrectionServiceHandler(a.importer, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDepartureServiceHandler(a.departures, a.server.HandlerOptions()))
@@ -37,7 +34,6 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	changes := jobservice.Service{DB: a.private, Advisor: a.advisor, Importer: a.importer, Tuning: a.tuning, Sharing: a.sharing}
 	a.server.Mount(karasuv1connect.NewJobServiceHandler(changes, a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewLogbookServiceHandler(logbookService{a}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewProgramServiceHandler(topics, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewTrialServiceHandler(api.TrialService{Director: a.advisor.TrialService()}, a.server.HandlerOptions()))

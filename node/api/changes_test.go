@@ -24,7 +24,7 @@ var (
 		GetElasticJob GetExecution GetJob GetLogbook GetRecord GetSearch GetTuning Predict PreviewApproval PreviewShare Recommend
 		ResizeDefinition SimulateCheckpoints Status Sweep`)
 	// jobReports are what jobs send in the course of their work.
-	jobReports = strings.Fields(`AdoptJob AmendElasticJob AttachMetrics BeginRun ClaimTrial EndTrials FinishElasticJob FinishRun GetConventions
+	jobReports = strings.Fields(`AdoptJob AmendElasticJob AttachMetrics BeginRun ClaimTrial EndTrials FinishElasticJob FinishRun
 		ImportExecutions ImportRuns NextConfiguration PlanElasticJob ReportElastic ReportRun ReviewTrials SaveSetup SaveTrial`)
 )
 

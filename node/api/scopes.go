@@ -63,10 +63,9 @@ var procedureScopes = map[string][]Scope{
 	rpc.JobServiceDeleteJobProcedure:   {ScopeAdmin, ScopeUser},
 	rpc.JobServiceReviewTableProcedure: {ScopeAdmin, ScopeUser},
 
-	rpc.SiteServiceListClustersProcedure:         {ScopeRead, ScopeUser},
-	rpc.ConventionServiceGetConventionsProcedure: {ScopeReport, ScopeUser},
-	rpc.ReviewServiceListDoubtsProcedure:         {ScopeRead, ScopeUser},
-	rpc.ReviewServicePublishJobProcedure:         {ScopeAdmin, ScopeUser},
+	rpc.SiteServiceListClustersProcedure: {ScopeRead, ScopeUser},
+	rpc.ReviewServiceListDoubtsProcedure: {ScopeRead, ScopeUser},
+	rpc.ReviewServicePublishJobProcedure: {ScopeAdmin, ScopeUser},
 
 	rpc.TuneServiceListTuningsProcedure:           {ScopeRead, ScopeUser},
 	rpc.TuneServiceGetTuningProcedure:             {ScopeRead, ScopeUser},
@@ -120,7 +119,6 @@ var procedureScopes = map[string][]Scope{
 	rpc.MaintenanceServicePruneRunsProcedure:       {ScopeAdmin},
 	rpc.CommonsServiceExportRecordsProcedure:       {ScopeAdmin},
 	rpc.CommonsServiceImportRecordsProcedure:       {ScopeAdmin},
-	rpc.LogbookServiceEraseCommandsProcedure:       {ScopeAdmin},
 	rpc.DepartureServiceBeginDepartureProcedure:    {ScopeAdmin},
 	rpc.DepartureServiceCancelDepartureProcedure:   {ScopeAdmin},
 	rpc.EvidenceServiceIgnoreProcedure:             {ScopeAdmin},

@@ -154,10 +154,7 @@ func (s *Service) ListSearches(ctx context.Context, _ *connect.Request[karasuv1.
 
 // DeleteSearch implements the service.
 func (s *Service) DeleteSearch(ctx context.Context, req *connect.Request[karasuv1.DeleteSearchRequest]) (*connect.Response[karasuv1.DeleteSearchResponse], error) {
-	if err := s.Advisor.Delete(ctx, req.Msg.GetJob()); err != nil {
-		return reply(&karasuv1.DeleteSearchResponse{}, err)
-	}
-	return reply(&karasuv1.DeleteSearchResponse{}, s.Advisor.EraseCommands(ctx, req.Msg.GetJob()))
+	return reply(&karasuv1.DeleteSearchResponse{}, s.Advisor.Delete(ctx, req.Msg.GetJob()))
 }
 
 // Recommend implements the service.

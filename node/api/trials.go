@@ -25,7 +25,7 @@ func (s TrialService) GetLogbook(ctx context.Context, req *connect.Request[karas
 	if err != nil || mayChange {
 		return res, err
 	}
-	// These documents have the command lines that release 0.9.0 sends, or hashes that could confirm a guess.
+	// These documents have hashes of command lines, which could confirm a guess.
 	logbook := res.Msg.GetLogbook()
 	if setup := logbook.GetSetup(); setup != nil {
 		setup.MeasuredCommand = nil

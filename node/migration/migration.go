@@ -131,3 +131,25 @@ func (m *Migrator) runWhile(ctx context.Context, canRun func(step) bool) error {
 	}
 	return nil
 }
+
+// forEach migrates the items of a step, and reports its progress.
+func forEach[T any](ctx context.Context, m *Migrator, items []T, migrate func(T) error) error {
+	report := m.progress.within(ctx)
+	for i, item := range items {
+		if err := errors.Join(ctx.Err(), migrate(item)); err != nil {
+			return err
+		}
+		report(i+1, len(items))
+	}
+	return nil
+}
+
+// tolerate logs why one job could not be evaluated, for example because the catalog has lost its machine type. That must
+// not keep the daemon from starting. It returns only an error that a later start may not have.
+func (m *Migrator) tolerate(ctx context.Context, job string, err error) error {
+	if err == nil || ctx.Err() != nil || errors.Is(err, private.ErrDiskFull) {
+		return err
+	}
+	m.options.Logger.WarnContext(ctx, "a job was migrated only in part", "job", job, "error", err)
+	return nil
+}

@@ -67,7 +67,7 @@ func (j *Job) parse() command {
 			}
 			return &slurmCommand{
 				template: j.Command, prefix: prefix, own: own, site: j.Site, getenv: getenv,
-				onlySubmits: j.onlySubmits(own), asWritten: j.runsAsWritten(), inSearch: j.inSearch,
+				onlySubmits: j.onlySubmits(own), inSearch: j.inSearch,
 			}
 		}
 	}

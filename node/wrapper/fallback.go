@@ -40,6 +40,9 @@ func (s Spool) setPin(job string, baseline, pin *karasuv1.Configuration) error {
 
 // lastGood answers in place of the daemon. Without a usable record, the answer is the baseline.
 func (s Spool) lastGood(r *karasuv1.BeginRunRequest) *karasuv1.BeginRunResponse {
+	if s.wasOnlyObserved(r) {
+		return new(karasuv1.BeginRunResponse)
+	}
 	a, control := new(karasuv1.BeginRunResponse), new(karasuv1.BeginRunResponse)
 	if s.dir == "" || read(s.lastGoodFile(r), a) != nil || a.GetBaseline() == nil || checkAnswer(a) != nil {
 		a = &karasuv1.BeginRunResponse{Configuration: r.GetBaseline(), LastGood: r.GetBaseline(), Baseline: r.GetBaseline()}

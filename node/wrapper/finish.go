@@ -78,8 +78,12 @@ func (j *Job) finish(ctx context.Context, a *attempt, e *entry, signals signalQu
 	default:
 		j.Note("the result is saved and will be reported later, if %s is kept and a later command uses the same data folder", j.Spool.dir)
 	}
-	if err := cmp.Or(uncached, j.setLastGood(r.GetRun(), baseline, good, deadline)); err != nil && unsaved == nil {
-		j.Note("cannot save the last good size: %v", err)
+	uncached = cmp.Or(uncached, j.setLastGood(r.GetRun(), baseline, good, deadline))
+	if uncached == nil && err == nil {
+		uncached = j.Spool.forgetObserved(r.GetRun().GetJob())
+	}
+	if uncached != nil && unsaved == nil {
+		j.Note("cannot save the last good size: %v", uncached)
 	}
 }
 

@@ -44,9 +44,6 @@ func (t template) fill(run *karasuv1.FinishRunRequest, numRanks int) []string {
 }
 
 func (t template) withTrial(run *karasuv1.FinishRunRequest) []string {
-	if run.GetRun().GetConventions() == karasuv1.Conventions_CONVENTIONS_AS_WRITTEN {
-		return t
-	}
 	return t.replace(trialPlaceholder, cmp.Or(run.GetRun().GetRunId(), manualTrial))
 }
 

@@ -50,7 +50,7 @@ func (c *slurmCommand) addAllocation(run *karasuv1.FinishRunRequest, end Ending)
 	isSizedByKarasu := c.site.sizing != nil || r.GetVaryMachineType()
 	isNeverResized := !isSizedByKarasu && (hasNoSize || isOwnProcess)
 	hasOneKindOfNode := end.hasAllocation() && !end.Slurm.Node.Mixed
-	if !isNeverResized || c.asWritten || !hasOneKindOfNode {
+	if !isNeverResized || !hasOneKindOfNode {
 		return
 	}
 	machineType, size := c.sizeOfAllocation(end.Slurm)

@@ -78,7 +78,7 @@ func (s Site) hasOtherNodes(listed []string, p catalog.Partition) bool {
 // gpuNodeOfRun returns the machine type of the nodes whose GPUs a run on some machine type got, or "" if that says
 // nothing new: the job has no GPUs, the user's placeholder decides, or its partition has the model that was expected.
 func (c *slurmCommand) gpuNodeOfRun(end Ending, machineType string) string {
-	if !end.hasAllocation() || !c.own.AsksForGPUs() || c.hasType() || c.asWritten {
+	if !end.hasAllocation() || !c.own.AsksForGPUs() || c.hasType() {
 		return ""
 	}
 	got, hasTypes := c.site.gpuNodeIn(end.Slurm)

@@ -53,7 +53,7 @@ func (s Spool) moveFiles(name, newName string) (err error) {
 // filesOf returns the paths that follow from a job's name alone.
 func (s Spool) filesOf(job string) []string {
 	return []string{
-		s.journalDir(job), s.conventionsFile(job), s.firstSizeFile(job), s.controlFile(job),
+		s.journalDir(job), s.observedFile(job), s.firstSizeFile(job), s.controlFile(job),
 		s.lastGoodFile(&karasuv1.BeginRunRequest{Job: job}), s.lastGoodFile(&karasuv1.BeginRunRequest{Job: job, VaryMachineType: true}),
 	}
 }

@@ -113,9 +113,6 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	if err := j.Spool.setFirstSize(j.Request); err != nil {
 		j.Note("the first size will be unknown if the daemon is unreachable: %v", err)
 	}
-	if err := j.Spool.setConventions(j.Request); err != nil {
-		j.Note("the job's conventions will be unknown if the daemon is unreachable: %v", err)
-	}
 	a, err := j.prepare(ctx, &karasuv1.BeginRunRequest{RunId: rand.Text()}, noRetreat)
 	if err != nil {
 		return 0, err
@@ -143,6 +140,8 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	a := &attempt{command: j.parse()}
 	given := r.GetBaseline()
 	obstacle := a.command.describe(r)
+	_, isSlurm := a.command.(*slurmCommand)
+	r.SlurmWithoutPlaceholder = new(isSlurm && !hasPlaceholders(j.Command))
 	if canChangeType(a.command, r) {
 		r.UnavailableMachineTypes = slices.Concat(unreachableTypes(a.command), j.unavailable)
 	}
@@ -154,7 +153,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	}
 	question := proto.CloneOf(r)
 	question.DryRun = r.GetDryRun() || obstacle != "" // do not begin a trial that cannot be applied
-	if c, onSlurm := a.command.(*slurmCommand); onSlurm && obstacle == "" && !c.asWritten {
+	if c, onSlurm := a.command.(*slurmCommand); onSlurm && obstacle == "" {
 		question.Billing = c.billOfRun(ctx, r)
 	}
 	var err error

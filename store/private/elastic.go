@@ -81,15 +81,7 @@ func (d *DB) PutElasticJobs(ctx context.Context, jobs ...ElasticJob) error {
 			size += len(puts[n].value) + len(puts[n].key)
 			n++
 		}
-		err := d.kv.Update(func(t *kv.Txn) error {
-			for _, put := range puts[:n] {
-				if err := put.do(t); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
+		if err := d.put(puts[:n]); err != nil {
 			return err
 		}
 		puts = puts[n:]

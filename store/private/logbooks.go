@@ -31,20 +31,6 @@ func (d *DB) GetLogbook(ctx context.Context, job string) (logbook *karasuv1.Logb
 	return logbook, cmp.Or(ctx.Err(), err)
 }
 
-// SelectLogbooks returns the jobs whose logbooks pass a test, by name. The test may change its argument.
-func (d *DB) SelectLogbooks(ctx context.Context, test func(*karasuv1.Logbook) bool) (jobs []string, _ error) {
-	err := d.kv.View(func(t *kv.Txn) error {
-		return t.Each([]byte{logbookPrefix}, func(key, value []byte) error {
-			logbook, err := decodeLogbook(key, value)
-			if err == nil && test(logbook) {
-				jobs = append(jobs, string(key[1:]))
-			}
-			return cmp.Or(err, ctx.Err())
-		})
-	})
-	return jobs, err
-}
-
 // PutLogbook replaces a job's logbook, or deletes it if the new one is empty. The error may wrap [ErrTooLarge].
 func (d *DB) PutLogbook(ctx context.Context, job string, logbook *karasuv1.Logbook) error {
 	if err := ctx.Err(); err != nil {

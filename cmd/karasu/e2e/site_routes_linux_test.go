@@ -55,7 +55,7 @@ var (
 		{"ListDoubts", `{}`}, {"ListDoubts", `{"jobs":["$JOB"]}`},
 		{"ListRuns", namesJob}, {"ListRuns", `{"id":"$ID"}`},
 		{"GetExecution", `{"origin":"$ORIGIN"}`}, {"GetExecution", `{"run_id":"$ID"}`},
-		{"GetJob", namesJob}, {"GetSearch", namesJob}, {"GetLogbook", namesJob}, {"GetTuning", namesJob}, {"GetConventions", namesJob},
+		{"GetJob", namesJob}, {"GetSearch", namesJob}, {"GetLogbook", namesJob}, {"GetTuning", namesJob},
 		{"Recommend", siteSettings}, {"Recommend", `{"settings":{"workload":` + namesJob + `}}`},
 		{"Predict", `{"target":{` + siteLabels + `},"machine_type":"m5.xlarge","nodes":4}`},
 		{"Sweep", `{"target":{` + siteLabels + `,"arguments":[{"name":"k","number":1}]},"machine_types":["m5.xlarge"],"nodes":[2,4]}`},
@@ -77,7 +77,7 @@ const deniedToUsers = `AdoptJob AnalyzeFleet AnalyzeJob ApplyRules AdviseCheckpo
 	ChangeMembers AnnounceOrganisation ReloadDelegation RetractShare PreviewShare ListAudit ListRecords GetRecord Backup PreviewApproval
 	ApproveJobs RevokeApproval DescribeTopic ExportRecords ImportRecords ListPrograms ListIgnored Ignore ListFamilySpeeds CreateInvitation
 	ListInvitations RevokeInvitation ApplyCircle ResumeSharing PruneRuns PublishPending ListJobSharing CreateToken ListTokens RevokeToken
-	EraseCommands BeginDeparture CancelDeparture`
+	BeginDeparture CancelDeparture`
 
 // apiMethods returns all methods of the schema by name.
 func apiMethods(t *testing.T) map[string]protoreflect.MethodDescriptor {

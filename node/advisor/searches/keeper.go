@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
+	"github.com/karasu-project/karasu/node/base/conceal"
 	"github.com/karasu-project/karasu/node/base/joblock"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -22,6 +23,7 @@ type Store interface {
 }
 
 // Keeper loads and stores searches. Whoever changes a search holds its job's lock from loading it until saving it.
+// It stores no command line that a client sends, because that may hold credentials.
 type Keeper struct {
 	joblock.Locks
 	Store Store
@@ -65,6 +67,7 @@ func (k *Keeper) Save(ctx context.Context, s *Search, runs ...model.Run) error {
 	if proto.Equal(s.logbook, s.storedLogbook) {
 		return k.Store.PutSearch(ctx, s.encode(), nil, runs...)
 	}
+	conceal.Logbook(s.logbook)
 	return k.Store.PutSearch(ctx, s.encode(), s.logbook, runs...)
 }
 
@@ -86,6 +89,7 @@ func (k *Keeper) EditLogbook(ctx context.Context, job string, edit func(*karasuv
 	}
 	before := proto.CloneOf(logbook)
 	edit(logbook)
+	conceal.Logbook(logbook)
 	if proto.Equal(before, logbook) {
 		return nil
 	}

@@ -73,8 +73,6 @@ type Daemon struct {
 	Now            time.Time
 	// Stored are the topics of which the node has records.
 	Stored []commons.TopicCount
-	// WithCommands are the jobs whose command lines the daemon stores.
-	WithCommands []string
 	// UnfinishedDeparture is as in [karasuv1.StatusResponse].
 	UnfinishedDeparture string
 	RetractedTopics     []string
@@ -112,10 +110,6 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	c.retractedAgain(d.RetractedAgain)
 	if d.PendingRetractions > 0 {
 		c.warn("retractions", "keep the daemon running until a peer connects", "no peer has confirmed %s", english.Plural(d.PendingRetractions, "retraction", ""))
-	}
-	if len(d.WithCommands) > 0 {
-		c.warn("commands", "upgrade the users' karasu, and then run: karasu search erase-commands",
-			"release 0.9.0 has stored the command lines of these searches, which may hold credentials: %s", some(d.WithCommands))
 	}
 	c.departure(d)
 	c.keep(d.Config.Network, d.Stored, d.Network.Served())

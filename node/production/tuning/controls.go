@@ -112,6 +112,9 @@ func (s *Service) control(ctx context.Context, job string, r *karasuv1.UpdateTun
 				return err
 			}
 		}
+		if !r.GetPaused() {
+			l.endObservation()
+		}
 		t.Paused = r.GetPaused()
 	}
 	switch pin, good := r.GetPin(), t.GetLastGood(); {

@@ -97,6 +97,8 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 	}
 	resume := "karasu tune resume --job " + terminal.ShellWord(l.status.GetJob())
 	switch {
+	case l.state.GetOnlyObserved() && g.Obstacle == observedReason:
+		d.Reason += "; to let Karasu size it, use " + resume
 	case d.State == policy.Suspended && l.state.GetSuspension() != "":
 		d.Reason += "; the job keeps its own settings until " + resume
 	case d.State == policy.Suspended:

@@ -74,7 +74,6 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 		return nil, err
 	}
 	l.runs = l.stored.Runs
-	l.upgrade()
 	l.followRuns()
 	l.followVersion()
 	l.followCorrectedInputs()
@@ -83,10 +82,7 @@ func (s *Service) open(ctx context.Context, job string) (*ledger, error) {
 		return nil, err
 	}
 	l.terms, l.possibleBefore = logbook.GetTerms(), proto.CloneOf(state.GetSettings().GetPossibleSizes())
-	if err := l.dropDeleted(ctx); err != nil {
-		return nil, err
-	}
-	return l, l.upgradeSlowdowns(ctx)
+	return l, l.dropDeleted(ctx)
 }
 
 // observed returns the size of a stored run. Under dynamic allocation that is the recent peak of
@@ -150,6 +146,11 @@ func (l *ledger) save(ctx context.Context) error {
 	if err := l.jobs.Rebill(ctx, l.status.GetJob(), l.billing); err != nil {
 		return err
 	}
+	return l.store(ctx)
+}
+
+// store writes the ledger as it is.
+func (l *ledger) store(ctx context.Context) error {
 	if err := l.db.PutTuning(ctx, l.state, l.added, l.removed); err != nil {
 		return err
 	}

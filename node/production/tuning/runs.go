@@ -91,7 +91,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err != nil {
 		return nil, err
 	}
-	r, t := l.withGPUNode(r), l.status
+	r, t := l.withObservation(l.withGPUNode(r)), l.status
 	answer := func(c *karasuv1.Configuration, state, reason string) *karasuv1.BeginRunResponse {
 		return &karasuv1.BeginRunResponse{
 			Configuration: c, State: state, Reason: reason, LastGood: cmp.Or(t.GetPin(), t.GetLastGood()), Baseline: t.GetBaseline(), TargetSeconds: t.GetTargetSeconds(),
@@ -99,13 +99,19 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 			BaselineFromSearch: l.needsApplying(),
 		}
 	}
+	respond := func(out *karasuv1.BeginRunResponse) *connect.Response[karasuv1.BeginRunResponse] {
+		if l.withholdsSize(r) {
+			out.Configuration, out.Baseline, out.LastGood, out.BaselineFromSearch = nil, nil, nil, false
+		}
+		return connect.NewResponse(out)
+	}
 	if e := l.find(r.GetRunId()); e != nil {
 		if v := harm.Verdict(e.GetVerdict()); v.Harmful() || v == harm.Excused {
-			return connect.NewResponse(answer(t.GetBaseline(), string(search.TuningFallback), "the run with this ID did not succeed")), nil
+			return respond(answer(t.GetBaseline(), string(search.TuningFallback), "the run with this ID did not succeed")), nil
 		}
 		out := answer(e.GetConfiguration(), e.GetState(), "the run has already begun")
 		out.Memory = e.GetMemory()
-		return connect.NewResponse(out), nil
+		return respond(out), nil
 	}
 	pin := t.GetPin()
 	if err := l.configure(ctx, r); err != nil {
@@ -152,7 +158,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 			return nil, err
 		}
 	}
-	return connect.NewResponse(out), nil
+	return respond(out), nil
 }
 
 // dueTime returns when the run of a valid request was scheduled, or else its start.
@@ -238,7 +244,12 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 	if err := l.update(ctx); err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&karasuv1.FinishRunResponse{Tuning: s.jobs.Summary(job).GetStatus(), Duplicate: duplicate, Run: e}), nil
+	status := s.jobs.Summary(job).GetStatus()
+	if l.withholdsSize(r.GetRun()) {
+		status = proto.CloneOf(status)
+		status.Baseline, status.LastGood, status.Pin = nil, nil, nil
+	}
+	return connect.NewResponse(&karasuv1.FinishRunResponse{Tuning: status, Duplicate: duplicate, Run: e}), nil
 }
 
 // importLogs stores a report's logs and returns the IDs of their runs.
@@ -269,7 +280,7 @@ func (s *Service) importLogs(ctx context.Context, job string, r *karasuv1.Finish
 func (l *ledger) enterLate(ctx context.Context, report *karasuv1.FinishRunRequest, start time.Time) (*karasuv1.TunedRun, error) {
 	r := report.GetRun()
 	if !slices.ContainsFunc(l.status.GetHistory(), func(e *karasuv1.TunedRun) bool { return jobs.Start(e).After(start) }) {
-		if err := l.configure(ctx, r); err != nil {
+		if err := l.configure(ctx, l.withObservation(r)); err != nil {
 			return nil, err
 		}
 	}
@@ -327,7 +338,6 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.TimedOut = r.GetTimedOut() && r.GetResult() == cancelled && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds()
 	e.ScriptDigest, e.CrashDigest, e.Usage = r.GetScriptDigest(), r.GetCrashDigest(), l.withLargestRequests(r.GetUsage())
 	l.discountCrash(e)
-	upgradeNote(e)
 	if l.onlySubmitted(e, r) {
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))
 	}

@@ -212,7 +212,7 @@ func (s *Service) refreshJob(ctx context.Context, name string, revision uint64) 
 	return trial, nil
 }
 
-// due reports whether time alone may have changed a job's status, or an older release wrote it.
+// due reports whether time alone may have changed a job's status.
 func (s *Service) due(t *karasuv1.StoredTuning) bool {
-	return t.GetReviewUnixMillis() <= wire.FromTime(s.advisor.Now()) || hasAllocationAsBaseline(t)
+	return t.GetReviewUnixMillis() <= wire.FromTime(s.advisor.Now())
 }

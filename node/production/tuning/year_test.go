@@ -75,8 +75,7 @@ func TestASuspensionByAnEarlierReleaseWaitsForResume(t *testing.T) {
 	d.days(8)
 	d.failUntilSuspended()
 	state := must(d.db.GetTuning(t.Context(), "orders"))
-	state.SuspensionsExpire = false
-	must(0, d.db.PutTuning(t.Context(), state, nil, nil))
+	d.migrate(state)
 	if got := d.suspendedDays(70); got != 70 || strings.Contains(d.get().GetReason(), "more runs") {
 		t.Fatalf("suspended for %d runs: %s", got, d.get().GetReason())
 	}

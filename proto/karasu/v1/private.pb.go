@@ -42,20 +42,21 @@ type Search struct {
 	SoloSettings *SearchSettings `protobuf:"bytes,7,opt,name=solo_settings,json=soloSettings,proto3" json:"solo_settings,omitempty"`
 	// Absent unless peers changed the first trial.
 	WarmStart *WarmStart `protobuf:"bytes,30,opt,name=warm_start,json=warmStart,proto3" json:"warm_start,omitempty"`
-	// The best configuration so far, and whether the search has stopped. Absent if 0.5.0 or earlier
-	// stored the search last.
+	// The best configuration so far, and whether the search has stopped.
 	Result *SearchResult `protobuf:"bytes,8,opt,name=result,proto3" json:"result,omitempty"`
 	// Configurations with one run that somebody repeats right now.
 	RepeatClaims []*Configuration `protobuf:"bytes,9,rep,name=repeat_claims,json=repeatClaims,proto3" json:"repeat_claims,omitempty"`
-	// The objective and the candidates as the user stated them, without defaults. Absent if 0.6.0 or
-	// earlier started the search.
+	// The objective and the candidates as the user stated them, without defaults.
 	Stated *SearchSettings `protobuf:"bytes,10,opt,name=stated,proto3" json:"stated,omitempty"`
 	// Absent if 0.10.0 or earlier started the search, and nothing has caused a suspicion since.
 	Check *StoredCheck `protobuf:"bytes,11,opt,name=check,proto3" json:"check,omitempty"`
 	// Set only on StoredRemeasurement.standing.
-	Outgoing      bool `protobuf:"varint,12,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Outgoing bool `protobuf:"varint,12,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
+	// A job that is already tuned takes this search's target only if a request asks for it. The migration sets this
+	// on the searches of 0.6.0 and earlier.
+	TargetOnRequest bool `protobuf:"varint,13,opt,name=target_on_request,json=targetOnRequest,proto3" json:"target_on_request,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Search) Reset() {
@@ -175,6 +176,13 @@ func (x *Search) GetCheck() *StoredCheck {
 func (x *Search) GetOutgoing() bool {
 	if x != nil {
 		return x.Outgoing
+	}
+	return false
+}
+
+func (x *Search) GetTargetOnRequest() bool {
+	if x != nil {
+		return x.TargetOnRequest
 	}
 	return false
 }
@@ -489,7 +497,7 @@ var File_karasu_v1_private_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_private_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xef\x04\n" +
+	"\x17karasu/v1/private.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x9b\x05\n" +
 	"\x06Search\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12.\n" +
@@ -505,7 +513,8 @@ const file_karasu_v1_private_proto_rawDesc = "" +
 	"\x06stated\x18\n" +
 	" \x01(\v2\x19.karasu.v1.SearchSettingsR\x06stated\x12,\n" +
 	"\x05check\x18\v \x01(\v2\x16.karasu.v1.StoredCheckR\x05check\x12\x1a\n" +
-	"\boutgoing\x18\f \x01(\bR\boutgoing\"\xcd\x02\n" +
+	"\boutgoing\x18\f \x01(\bR\boutgoing\x12*\n" +
+	"\x11target_on_request\x18\r \x01(\bR\x0ftargetOnRequest\"\xcd\x02\n" +
 	"\fSearchResult\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x18\n" +
 	"\astopped\x18\x02 \x01(\bR\astopped\x12\x16\n" +

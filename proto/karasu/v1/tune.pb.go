@@ -142,7 +142,7 @@ func (Shortage) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{1}
 }
 
-// Conventions are the ways in which releases of karasu run have treated a command.
+// Conventions are the ways in which releases of karasu run up to 0.15.0 treated a command.
 type Conventions int32
 
 const (
@@ -258,8 +258,11 @@ type BeginRunRequest struct {
 	// Absent if the client can apply every size that the catalog allows. Each request replaces the last.
 	// In the report of a Slurm job that is never resized, its only size is what Slurm has allocated.
 	PossibleSizes *PossibleSizes `protobuf:"bytes,27,opt,name=possible_sizes,json=possibleSizes,proto3" json:"possible_sizes,omitempty"`
-	// Those by which karasu run treats the command. They are stored, and unspecified keeps the job's.
+	// Releases 0.7.0 to 0.15.0 of karasu run sent and stored this. It only shows which jobs they observed.
 	Conventions Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
+	// The command is sbatch, srun or salloc without a placeholder, so it runs unchanged if the answer has no
+	// configuration. Only karasu run states this.
+	SlurmWithoutPlaceholder *bool `protobuf:"varint,71,opt,name=slurm_without_placeholder,json=slurmWithoutPlaceholder,proto3,oneof" json:"slurm_without_placeholder,omitempty"`
 	// The command is a single process on one node of Slurm. The client submits it unchanged if the answer's baseline is
 	// the part of that node which an earlier run has got. Without this, the job counts whole nodes.
 	AcceptsAllocation bool `protobuf:"varint,130,opt,name=accepts_allocation,json=acceptsAllocation,proto3" json:"accepts_allocation,omitempty"`
@@ -501,6 +504,13 @@ func (x *BeginRunRequest) GetConventions() Conventions {
 		return x.Conventions
 	}
 	return Conventions_CONVENTIONS_UNSPECIFIED
+}
+
+func (x *BeginRunRequest) GetSlurmWithoutPlaceholder() bool {
+	if x != nil && x.SlurmWithoutPlaceholder != nil {
+		return *x.SlurmWithoutPlaceholder
+	}
+	return false
 }
 
 func (x *BeginRunRequest) GetAcceptsAllocation() bool {
@@ -2417,118 +2427,11 @@ func (x *RunExpectation) GetSlowdown() float64 {
 	return 0
 }
 
-type GetConventionsRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// The job's command is sbatch, srun or salloc.
-	OnSlurm bool `protobuf:"varint,2,opt,name=on_slurm,json=onSlurm,proto3" json:"on_slurm,omitempty"`
-	// The command has no placeholder for its size.
-	WithoutPlaceholder bool `protobuf:"varint,3,opt,name=without_placeholder,json=withoutPlaceholder,proto3" json:"without_placeholder,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
-}
-
-func (x *GetConventionsRequest) Reset() {
-	*x = GetConventionsRequest{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetConventionsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetConventionsRequest) ProtoMessage() {}
-
-func (x *GetConventionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetConventionsRequest.ProtoReflect.Descriptor instead.
-func (*GetConventionsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *GetConventionsRequest) GetJob() string {
-	if x != nil {
-		return x.Job
-	}
-	return ""
-}
-
-func (x *GetConventionsRequest) GetOnSlurm() bool {
-	if x != nil {
-		return x.OnSlurm
-	}
-	return false
-}
-
-func (x *GetConventionsRequest) GetWithoutPlaceholder() bool {
-	if x != nil {
-		return x.WithoutPlaceholder
-	}
-	return false
-}
-
-type GetConventionsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Conventions   Conventions            `protobuf:"varint,1,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetConventionsResponse) Reset() {
-	*x = GetConventionsResponse{}
-	mi := &file_karasu_v1_tune_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetConventionsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetConventionsResponse) ProtoMessage() {}
-
-func (x *GetConventionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_tune_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetConventionsResponse.ProtoReflect.Descriptor instead.
-func (*GetConventionsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_tune_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *GetConventionsResponse) GetConventions() Conventions {
-	if x != nil {
-		return x.Conventions
-	}
-	return Conventions_CONVENTIONS_UNSPECIFIED
-}
-
 var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xc9\n" +
-	"\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xa8\v\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2563,13 +2466,15 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rsize_unstated\x18\x19 \x01(\bR\fsizeUnstated\x12#\n" +
 	"\rsearch_target\x18\x1a \x01(\bR\fsearchTarget\x12?\n" +
 	"\x0epossible_sizes\x18\x1b \x01(\v2\x18.karasu.v1.PossibleSizesR\rpossibleSizes\x128\n" +
-	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12.\n" +
+	"\vconventions\x18F \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions\x12?\n" +
+	"\x19slurm_without_placeholder\x18G \x01(\bH\x01R\x17slurmWithoutPlaceholder\x88\x01\x01\x12.\n" +
 	"\x12accepts_allocation\x18\x82\x01 \x01(\bR\x11acceptsAllocation\x12\x1c\n" +
 	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x12;\n" +
 	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12/\n" +
 	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDepartedB\x0e\n" +
-	"\f_tune_memory\"\x83\x01\n" +
+	"\f_tune_memoryB\x1c\n" +
+	"\x1a_slurm_without_placeholder\"\x83\x01\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
 	"\n" +
@@ -2777,13 +2682,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"lateFactor\x12\x1f\n" +
 	"\vinput_bytes\x18\x04 \x01(\x01R\n" +
 	"inputBytes\x12\x1a\n" +
-	"\bslowdown\x18\x05 \x01(\x01R\bslowdown\"u\n" +
-	"\x15GetConventionsRequest\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x12\x19\n" +
-	"\bon_slurm\x18\x02 \x01(\bR\aonSlurm\x12/\n" +
-	"\x13without_placeholder\x18\x03 \x01(\bR\x12withoutPlaceholder\"R\n" +
-	"\x16GetConventionsResponse\x128\n" +
-	"\vconventions\x18\x01 \x01(\x0e2\x16.karasu.v1.ConventionsR\vconventions*\xa2\x01\n" +
+	"\bslowdown\x18\x05 \x01(\x01R\bslowdown*\xa2\x01\n" +
 	"\tRunResult\x12\x1a\n" +
 	"\x16RUN_RESULT_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RUN_RESULT_SUCCEEDED\x10\x01\x12\x15\n" +
@@ -2805,9 +2704,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\tFinishRun\x12\x1b.karasu.v1.FinishRunRequest\x1a\x1c.karasu.v1.FinishRunResponse\x12L\n" +
 	"\vListTunings\x12\x1d.karasu.v1.ListTuningsRequest\x1a\x1e.karasu.v1.ListTuningsResponse\x12F\n" +
 	"\tGetTuning\x12\x1b.karasu.v1.GetTuningRequest\x1a\x1c.karasu.v1.GetTuningResponse\x12O\n" +
-	"\fUpdateTuning\x12\x1e.karasu.v1.UpdateTuningRequest\x1a\x1f.karasu.v1.UpdateTuningResponse2j\n" +
-	"\x11ConventionService\x12U\n" +
-	"\x0eGetConventions\x12 .karasu.v1.GetConventionsRequest\x1a!.karasu.v1.GetConventionsResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\fUpdateTuning\x12\x1e.karasu.v1.UpdateTuningRequest\x1a\x1f.karasu.v1.UpdateTuningResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_tune_proto_rawDescOnce sync.Once
@@ -2822,115 +2719,110 @@ func file_karasu_v1_tune_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_tune_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_karasu_v1_tune_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_karasu_v1_tune_proto_goTypes = []any{
-	(RunResult)(0),                 // 0: karasu.v1.RunResult
-	(Shortage)(0),                  // 1: karasu.v1.Shortage
-	(Conventions)(0),               // 2: karasu.v1.Conventions
-	(*BeginRunRequest)(nil),        // 3: karasu.v1.BeginRunRequest
-	(*PossibleSizes)(nil),          // 4: karasu.v1.PossibleSizes
-	(*BeginRunResponse)(nil),       // 5: karasu.v1.BeginRunResponse
-	(*FinishRunRequest)(nil),       // 6: karasu.v1.FinishRunRequest
-	(*FinishRunResponse)(nil),      // 7: karasu.v1.FinishRunResponse
-	(*ListTuningsRequest)(nil),     // 8: karasu.v1.ListTuningsRequest
-	(*ListTuningsResponse)(nil),    // 9: karasu.v1.ListTuningsResponse
-	(*GetTuningRequest)(nil),       // 10: karasu.v1.GetTuningRequest
-	(*GetTuningResponse)(nil),      // 11: karasu.v1.GetTuningResponse
-	(*UpdateTuningRequest)(nil),    // 12: karasu.v1.UpdateTuningRequest
-	(*UpdateTuningResponse)(nil),   // 13: karasu.v1.UpdateTuningResponse
-	(*TuningBounds)(nil),           // 14: karasu.v1.TuningBounds
-	(*TuningStatus)(nil),           // 15: karasu.v1.TuningStatus
-	(*TunedRun)(nil),               // 16: karasu.v1.TunedRun
-	(*RunCost)(nil),                // 17: karasu.v1.RunCost
-	(*RunExpectation)(nil),         // 18: karasu.v1.RunExpectation
-	(*GetConventionsRequest)(nil),  // 19: karasu.v1.GetConventionsRequest
-	(*GetConventionsResponse)(nil), // 20: karasu.v1.GetConventionsResponse
-	nil,                            // 21: karasu.v1.BeginRunResponse.MemoryEntry
-	nil,                            // 22: karasu.v1.TunedRun.MemoryEntry
-	(*Configuration)(nil),          // 23: karasu.v1.Configuration
-	(*Pricing)(nil),                // 24: karasu.v1.Pricing
-	(*BillingRates)(nil),           // 25: karasu.v1.BillingRates
-	(*Backtest)(nil),               // 26: karasu.v1.Backtest
-	(*PeerEffect)(nil),             // 27: karasu.v1.PeerEffect
-	(*Execution)(nil),              // 28: karasu.v1.Execution
-	(Timing)(0),                    // 29: karasu.v1.Timing
-	(*ResourceUsage)(nil),          // 30: karasu.v1.ResourceUsage
-	(*RealisedSavings)(nil),        // 31: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),               // 32: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),           // 33: karasu.v1.PeerOutcomes
-	(*RequestAdvice)(nil),          // 34: karasu.v1.RequestAdvice
+	(RunResult)(0),               // 0: karasu.v1.RunResult
+	(Shortage)(0),                // 1: karasu.v1.Shortage
+	(Conventions)(0),             // 2: karasu.v1.Conventions
+	(*BeginRunRequest)(nil),      // 3: karasu.v1.BeginRunRequest
+	(*PossibleSizes)(nil),        // 4: karasu.v1.PossibleSizes
+	(*BeginRunResponse)(nil),     // 5: karasu.v1.BeginRunResponse
+	(*FinishRunRequest)(nil),     // 6: karasu.v1.FinishRunRequest
+	(*FinishRunResponse)(nil),    // 7: karasu.v1.FinishRunResponse
+	(*ListTuningsRequest)(nil),   // 8: karasu.v1.ListTuningsRequest
+	(*ListTuningsResponse)(nil),  // 9: karasu.v1.ListTuningsResponse
+	(*GetTuningRequest)(nil),     // 10: karasu.v1.GetTuningRequest
+	(*GetTuningResponse)(nil),    // 11: karasu.v1.GetTuningResponse
+	(*UpdateTuningRequest)(nil),  // 12: karasu.v1.UpdateTuningRequest
+	(*UpdateTuningResponse)(nil), // 13: karasu.v1.UpdateTuningResponse
+	(*TuningBounds)(nil),         // 14: karasu.v1.TuningBounds
+	(*TuningStatus)(nil),         // 15: karasu.v1.TuningStatus
+	(*TunedRun)(nil),             // 16: karasu.v1.TunedRun
+	(*RunCost)(nil),              // 17: karasu.v1.RunCost
+	(*RunExpectation)(nil),       // 18: karasu.v1.RunExpectation
+	nil,                          // 19: karasu.v1.BeginRunResponse.MemoryEntry
+	nil,                          // 20: karasu.v1.TunedRun.MemoryEntry
+	(*Configuration)(nil),        // 21: karasu.v1.Configuration
+	(*Pricing)(nil),              // 22: karasu.v1.Pricing
+	(*BillingRates)(nil),         // 23: karasu.v1.BillingRates
+	(*Backtest)(nil),             // 24: karasu.v1.Backtest
+	(*PeerEffect)(nil),           // 25: karasu.v1.PeerEffect
+	(*Execution)(nil),            // 26: karasu.v1.Execution
+	(Timing)(0),                  // 27: karasu.v1.Timing
+	(*ResourceUsage)(nil),        // 28: karasu.v1.ResourceUsage
+	(*RealisedSavings)(nil),      // 29: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),             // 30: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),         // 31: karasu.v1.PeerOutcomes
+	(*RequestAdvice)(nil),        // 32: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
-	23, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
-	24, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
-	23, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
+	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
+	22, // 1: karasu.v1.BeginRunRequest.pricing:type_name -> karasu.v1.Pricing
+	21, // 2: karasu.v1.BeginRunRequest.first_size:type_name -> karasu.v1.Configuration
 	4,  // 3: karasu.v1.BeginRunRequest.possible_sizes:type_name -> karasu.v1.PossibleSizes
 	2,  // 4: karasu.v1.BeginRunRequest.conventions:type_name -> karasu.v1.Conventions
-	25, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
-	23, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
-	23, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
-	23, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
-	26, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
-	21, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
-	27, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
-	23, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
+	23, // 5: karasu.v1.BeginRunRequest.billing:type_name -> karasu.v1.BillingRates
+	21, // 6: karasu.v1.BeginRunResponse.configuration:type_name -> karasu.v1.Configuration
+	21, // 7: karasu.v1.BeginRunResponse.last_good:type_name -> karasu.v1.Configuration
+	21, // 8: karasu.v1.BeginRunResponse.baseline:type_name -> karasu.v1.Configuration
+	24, // 9: karasu.v1.BeginRunResponse.backtest:type_name -> karasu.v1.Backtest
+	19, // 10: karasu.v1.BeginRunResponse.memory:type_name -> karasu.v1.BeginRunResponse.MemoryEntry
+	25, // 11: karasu.v1.BeginRunResponse.peers:type_name -> karasu.v1.PeerEffect
+	21, // 12: karasu.v1.BeginRunResponse.first_size:type_name -> karasu.v1.Configuration
 	3,  // 13: karasu.v1.FinishRunRequest.run:type_name -> karasu.v1.BeginRunRequest
-	23, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
+	21, // 14: karasu.v1.FinishRunRequest.configuration:type_name -> karasu.v1.Configuration
 	0,  // 15: karasu.v1.FinishRunRequest.result:type_name -> karasu.v1.RunResult
-	28, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
-	28, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
-	29, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
-	30, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
+	26, // 16: karasu.v1.FinishRunRequest.execution:type_name -> karasu.v1.Execution
+	26, // 17: karasu.v1.FinishRunRequest.other_executions:type_name -> karasu.v1.Execution
+	27, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
+	28, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
 	1,  // 20: karasu.v1.FinishRunRequest.shortage:type_name -> karasu.v1.Shortage
 	15, // 21: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
 	16, // 22: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	23, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	21, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
 	15, // 24: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	31, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	29, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
 	15, // 26: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	23, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	21, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
 	14, // 28: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
 	15, // 29: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	23, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	23, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	23, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	23, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	21, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
 	14, // 34: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	31, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	29, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
 	16, // 36: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	23, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	26, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	32, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	27, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	33, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	34, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	23, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	21, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	24, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	30, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	25, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	31, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	32, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	21, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
 	0,  // 44: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	22, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	24, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	20, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
 	18, // 47: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	29, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	27, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	30, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	27, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	25, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	28, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
 	17, // 51: karasu.v1.TunedRun.hours:type_name -> karasu.v1.RunCost
-	2,  // 52: karasu.v1.GetConventionsResponse.conventions:type_name -> karasu.v1.Conventions
-	3,  // 53: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	6,  // 54: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	8,  // 55: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	10, // 56: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	12, // 57: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	19, // 58: karasu.v1.ConventionService.GetConventions:input_type -> karasu.v1.GetConventionsRequest
-	5,  // 59: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	7,  // 60: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	9,  // 61: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	11, // 62: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	13, // 63: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	20, // 64: karasu.v1.ConventionService.GetConventions:output_type -> karasu.v1.GetConventionsResponse
-	59, // [59:65] is the sub-list for method output_type
-	53, // [53:59] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	3,  // 52: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	6,  // 53: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	8,  // 54: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	10, // 55: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	12, // 56: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	5,  // 57: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	7,  // 58: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	9,  // 59: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	11, // 60: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	13, // 61: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	57, // [57:62] is the sub-list for method output_type
+	52, // [52:57] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }
@@ -2954,9 +2846,9 @@ func file_karasu_v1_tune_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_tune_proto_rawDesc), len(file_karasu_v1_tune_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   20,
+			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   1,
 		},
 		GoTypes:           file_karasu_v1_tune_proto_goTypes,
 		DependencyIndexes: file_karasu_v1_tune_proto_depIdxs,

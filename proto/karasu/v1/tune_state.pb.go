@@ -42,10 +42,13 @@ type StoredTuning struct {
 	Suspension string `protobuf:"bytes,8,opt,name=suspension,proto3" json:"suspension,omitempty"`
 	// When to check again whether a run is overdue.
 	ReviewUnixMillis float64 `protobuf:"fixed64,9,opt,name=review_unix_millis,json=reviewUnixMillis,proto3" json:"review_unix_millis,omitempty"`
-	// Set once the history has been checked for a suspension by such a release.
+	// Set by the migration once it has checked the history for a suspension by such a release.
 	SuspensionsExpire bool `protobuf:"varint,10,opt,name=suspensions_expire,json=suspensionsExpire,proto3" json:"suspensions_expire,omitempty"`
-	// Set once the runs of such a release have been given a RunExpectation.slowdown.
+	// Set by the migration once the runs of such a release have a RunExpectation.slowdown.
 	HasSlowdowns bool `protobuf:"varint,11,opt,name=has_slowdowns,json=hasSlowdowns,proto3" json:"has_slowdowns,omitempty"`
+	// Set by the migration if karasu run may only have observed the job. Its Slurm command is then left unchanged
+	// until the user resumes tuning.
+	OnlyObserved bool `protobuf:"varint,12,opt,name=only_observed,json=onlyObserved,proto3" json:"only_observed,omitempty"`
 	// As in BeginRunResponse.
 	BaselineFromSearch bool `protobuf:"varint,30,opt,name=baseline_from_search,json=baselineFromSearch,proto3" json:"baseline_from_search,omitempty"`
 	// The target in settings was taken from the job's search, so a later search replaces it.
@@ -168,6 +171,13 @@ func (x *StoredTuning) GetSuspensionsExpire() bool {
 func (x *StoredTuning) GetHasSlowdowns() bool {
 	if x != nil {
 		return x.HasSlowdowns
+	}
+	return false
+}
+
+func (x *StoredTuning) GetOnlyObserved() bool {
+	if x != nil {
+		return x.OnlyObserved
 	}
 	return false
 }
@@ -316,7 +326,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xda\a\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xff\a\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -332,7 +342,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\x12review_unix_millis\x18\t \x01(\x01R\x10reviewUnixMillis\x12-\n" +
 	"\x12suspensions_expire\x18\n" +
 	" \x01(\bR\x11suspensionsExpire\x12#\n" +
-	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\x120\n" +
+	"\rhas_slowdowns\x18\v \x01(\bR\fhasSlowdowns\x12#\n" +
+	"\ronly_observed\x18\f \x01(\bR\fonlyObserved\x120\n" +
 	"\x14baseline_from_search\x18\x1e \x01(\bR\x12baselineFromSearch\x12,\n" +
 	"\x12target_from_search\x18\x1f \x01(\bR\x10targetFromSearch\x120\n" +
 	"\x14enlarged_for_seconds\x18( \x01(\x01R\x12enlargedForSeconds\x123\n" +

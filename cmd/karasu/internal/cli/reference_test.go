@@ -117,7 +117,6 @@ func TestReference(t *testing.T) {
 		}
 		return next(nil)
 	})
-	page.WriteString("\nHelp also omits `search erase-commands` and `run --manage`, which only [homes of earlier releases](earlier-releases.md) need, and the deprecated `bench tune`.\n")
 	const file = repository + "/docs/reference/cli.md"
 	if os.Getenv("KARASU_UPDATE") != "" {
 		write(t, file, page.String())

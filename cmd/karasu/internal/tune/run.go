@@ -39,7 +39,6 @@ type RunCmd struct {
 	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on for a new job." negatable:""`
 	Rerun           bool                `help:"Repeat a run that fails on a tuned size, once, on your own settings."`
 	Detached        *bool               `help:"State whether the command returns before the job ends. Default: detected." negatable:""`
-	Manage          bool                `help:"From now on, size and await a Slurm job that an earlier release only observed, and fill in {trial}." hidden:""`
 	Infrastructure  string              `help:"Where the job runs, such as aws-emr. Default: inferred." placeholder:"SLUG"`
 	Framework       string              `help:"Framework of a new job, such as flink. Default: inferred." placeholder:"SLUG"`
 	Algorithm       string              `help:"Algorithm of a new job, such as join. Default: inferred." placeholder:"SLUG"`
@@ -150,12 +149,6 @@ func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
 	}
 	if c.Baseline != nil {
 		job.Request.Baseline = c.Baseline.Message()
-	}
-	if c.Manage {
-		job.Request.Conventions = karasuv1.Conventions_CONVENTIONS_MANAGED
-	}
-	if daemon, err := cmdutil.Service(a, karasuv1connect.NewConventionServiceClient); err == nil { // the error is noted below
-		job.AdoptConventions(a.Ctx, daemon)
 	}
 	if wrapper.NeedsSite(c.Command, a.Getenv) {
 		c.locate(a, job)

@@ -116,7 +116,10 @@ func (d *daemon) Upgrade(ctx context.Context) error {
 	if err := d.db.PutTuning(ctx, old, nil, nil); err != nil {
 		return err
 	}
-	return d.Restart(ctx)
+	if err := d.Restart(ctx); err != nil {
+		return err
+	}
+	return d.MigrateSlowdowns(ctx, years.JobName)
 }
 
 func (d *daemon) stop() {

@@ -25,8 +25,6 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// TuneServiceName is the fully-qualified name of the TuneService service.
 	TuneServiceName = "karasu.v1.TuneService"
-	// ConventionServiceName is the fully-qualified name of the ConventionService service.
-	ConventionServiceName = "karasu.v1.ConventionService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -48,9 +46,6 @@ const (
 	// TuneServiceUpdateTuningProcedure is the fully-qualified name of the TuneService's UpdateTuning
 	// RPC.
 	TuneServiceUpdateTuningProcedure = "/karasu.v1.TuneService/UpdateTuning"
-	// ConventionServiceGetConventionsProcedure is the fully-qualified name of the ConventionService's
-	// GetConventions RPC.
-	ConventionServiceGetConventionsProcedure = "/karasu.v1.ConventionService/GetConventions"
 )
 
 // TuneServiceClient is a client for the karasu.v1.TuneService service.
@@ -237,74 +232,4 @@ func (UnimplementedTuneServiceHandler) GetTuning(context.Context, *connect.Reque
 
 func (UnimplementedTuneServiceHandler) UpdateTuning(context.Context, *connect.Request[v1.UpdateTuningRequest]) (*connect.Response[v1.UpdateTuningResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.TuneService.UpdateTuning is not implemented"))
-}
-
-// ConventionServiceClient is a client for the karasu.v1.ConventionService service.
-type ConventionServiceClient interface {
-	GetConventions(context.Context, *connect.Request[v1.GetConventionsRequest]) (*connect.Response[v1.GetConventionsResponse], error)
-}
-
-// NewConventionServiceClient constructs a client for the karasu.v1.ConventionService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewConventionServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ConventionServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	conventionServiceMethods := v1.File_karasu_v1_tune_proto.Services().ByName("ConventionService").Methods()
-	return &conventionServiceClient{
-		getConventions: connect.NewClient[v1.GetConventionsRequest, v1.GetConventionsResponse](
-			httpClient,
-			baseURL+ConventionServiceGetConventionsProcedure,
-			connect.WithSchema(conventionServiceMethods.ByName("GetConventions")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// conventionServiceClient implements ConventionServiceClient.
-type conventionServiceClient struct {
-	getConventions *connect.Client[v1.GetConventionsRequest, v1.GetConventionsResponse]
-}
-
-// GetConventions calls karasu.v1.ConventionService.GetConventions.
-func (c *conventionServiceClient) GetConventions(ctx context.Context, req *connect.Request[v1.GetConventionsRequest]) (*connect.Response[v1.GetConventionsResponse], error) {
-	return c.getConventions.CallUnary(ctx, req)
-}
-
-// ConventionServiceHandler is an implementation of the karasu.v1.ConventionService service.
-type ConventionServiceHandler interface {
-	GetConventions(context.Context, *connect.Request[v1.GetConventionsRequest]) (*connect.Response[v1.GetConventionsResponse], error)
-}
-
-// NewConventionServiceHandler builds an HTTP handler from the service implementation. It returns
-// the path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewConventionServiceHandler(svc ConventionServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	conventionServiceMethods := v1.File_karasu_v1_tune_proto.Services().ByName("ConventionService").Methods()
-	conventionServiceGetConventionsHandler := connect.NewUnaryHandler(
-		ConventionServiceGetConventionsProcedure,
-		svc.GetConventions,
-		connect.WithSchema(conventionServiceMethods.ByName("GetConventions")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/karasu.v1.ConventionService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case ConventionServiceGetConventionsProcedure:
-			conventionServiceGetConventionsHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
-}
-
-// UnimplementedConventionServiceHandler returns CodeUnimplemented from all methods.
-type UnimplementedConventionServiceHandler struct{}
-
-func (UnimplementedConventionServiceHandler) GetConventions(context.Context, *connect.Request[v1.GetConventionsRequest]) (*connect.Response[v1.GetConventionsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.ConventionService.GetConventions is not implemented"))
 }

@@ -14,7 +14,28 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Releases up to 0.3.0 recorded these states only as notes. Their wrappers still send the first.
+// This file has the migrations of ledgers, which package migration calls. Each may be repeated.
+
+// MarkIfOnlyObserved sets StoredTuning.only_observed, and reports whether that has changed the state. Releases up to 0.5.0
+// never resized a Slurm command without a placeholder. Releases since 0.7.0 kept that up, and stored it as the job's conventions.
+func MarkIfOnlyObserved(state *karasuv1.StoredTuning) bool {
+	given, history := state.GetSettings(), state.GetStatus().GetHistory()
+	var wasObserved bool
+	switch given.GetConventions() {
+	case karasuv1.Conventions_CONVENTIONS_AS_WRITTEN:
+		wasObserved = given.GetSizeUnconfirmed()
+	case karasuv1.Conventions_CONVENTIONS_UNSPECIFIED: // release 0.6.0 confirmed the size of such a command
+		wasObserved = len(history) > 0 && history[len(history)-1].GetSizeUnconfirmed() && !given.GetObserveOnly()
+	default:
+	}
+	if !wasObserved || state.GetOnlyObserved() {
+		return false
+	}
+	state.OnlyObserved = true
+	return true
+}
+
+// Releases up to 0.3.0 recorded these states only as notes.
 const (
 	legacyKilled      = "karasu run was killed"
 	legacyOverdue     = "no result was reported"
@@ -23,26 +44,33 @@ const (
 	legacyOutOfMemory = "an executor ran out of memory"
 )
 
-// upgrade adapts the entries that earlier releases wrote.
-func (l *ledger) upgrade() {
+// MigrateLedger converts what releases 0.2.0, 0.3.0 and 0.13.0 wrote into a job's ledger.
+func (s *Service) MigrateLedger(ctx context.Context, job string) error {
+	state, err := s.db.GetTuning(ctx, job)
+	if err != nil {
+		return err
+	}
+	before := proto.CloneOf(state)
+	l := &ledger{Service: s, state: state, status: state.GetStatus()}
 	for _, e := range l.status.GetHistory() {
 		upgradeNote(e)
 		if e.GetVerdict() == "" {
 			l.upgradeUnjudged(e)
 		}
 	}
-	if !l.state.GetSuspensionsExpire() {
-		l.state.Suspension = cmp.Or(l.state.GetSuspension(), l.legacySuspension())
-		l.state.SuspensionsExpire = true
+	if !state.GetSuspensionsExpire() {
+		state.Suspension = cmp.Or(state.GetSuspension(), l.legacySuspension())
+		state.SuspensionsExpire = true
 	}
-	if hasAllocationAsBaseline(l.state) {
-		l.correctBaseline(proto.CloneOf(l.state.GetSettings().GetBaseline()))
+	// Release 0.13.0 replaced the one node of a single process by the part that it got.
+	if own := state.GetSettings().GetBaseline(); isPartOfOneNode(l.status.GetBaseline(), own) && !state.GetBaselineFromSearch() {
+		l.correctBaseline(proto.CloneOf(own))
 	}
-}
-
-// hasAllocationAsBaseline reports whether release 0.13.0 has replaced the one node of a single process by the part that it got.
-func hasAllocationAsBaseline(t *karasuv1.StoredTuning) bool {
-	return isPartOfOneNode(t.GetStatus().GetBaseline(), t.GetSettings().GetBaseline()) && !t.GetBaselineFromSearch()
+	if proto.Equal(state, before) {
+		return nil
+	}
+	state.ReviewUnixMillis = 0 // its status is out of date
+	return l.store(ctx)
 }
 
 // legacySuspension returns why the verdicts of an earlier release suspended the job, or "". That
@@ -75,11 +103,15 @@ func (l *ledger) upgradeUnjudged(e *karasuv1.TunedRun) {
 	}
 }
 
-// upgradeSlowdowns estimates the slowdowns that releases up to 0.3.0 did not store. Without them, the calendar
-// cannot compare runtimes on different sizes, and forgets a peak that has a size of its own.
-func (l *ledger) upgradeSlowdowns(ctx context.Context) error {
-	if l.state.GetHasSlowdowns() {
+// MigrateSlowdowns estimates the slowdowns that releases up to 0.3.0 did not store. Without them, the calendar cannot
+// compare runtimes on different sizes, and forgets a peak that has a size of its own. It must follow [Service.MigrateLedger].
+func (s *Service) MigrateSlowdowns(ctx context.Context, job string) error {
+	if s.jobs.Summary(job).GetHasSlowdowns() {
 		return nil
+	}
+	l, err := s.open(ctx, job)
+	if err != nil {
+		return err
 	}
 	l.state.HasSlowdowns = true
 	entries := slices.DeleteFunc(l.current(), func(e *karasuv1.TunedRun) bool {
@@ -101,7 +133,7 @@ func (l *ledger) upgradeSlowdowns(ctx context.Context) error {
 			e.Expected = &karasuv1.RunExpectation{Slowdown: v.slowdown(ordinary, c)}
 		}
 	}
-	return nil
+	return l.store(ctx)
 }
 
 // atOrdinaryTimes returns the history without the runs that were due at a peak or a quiet time. Unlike the

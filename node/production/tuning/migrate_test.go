@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 func TestAnUpgradeKeepsAWeeklyPeak(t *testing.T) {
@@ -27,11 +29,10 @@ func TestAnUpgradeKeepsAWeeklyPeak(t *testing.T) {
 		}
 
 		state := must(d.db.GetTuning(t.Context(), "orders")) // release 0.3.0 stored no forecasts
-		state.HasSlowdowns = false
 		for _, e := range state.GetStatus().GetHistory() {
 			e.Expected = nil
 		}
-		must(0, d.db.PutTuning(t.Context(), state, nil, nil))
+		d.migrate(state)
 
 		after := d.get()
 		if after.GetPeaks() != before.GetPeaks() || !proto.Equal(after.GetOffPeak(), before.GetOffPeak()) || !proto.Equal(after.GetLastGood(), before.GetLastGood()) {
@@ -39,4 +40,14 @@ func TestAnUpgradeKeepsAWeeklyPeak(t *testing.T) {
 				firstDay, after.GetPeaks(), after.GetLastGood(), after.GetOffPeak(), before.GetLastGood(), before.GetOffPeak())
 		}
 	}
+}
+
+// migrate stores a state as that of an earlier release, and passes it through the migrations.
+func (d *daily) migrate(state *karasuv1.StoredTuning) {
+	ctx, job := d.t.Context(), state.GetStatus().GetJob()
+	MarkIfOnlyObserved(state)
+	must(0, d.db.PutTuning(ctx, state, nil, nil))
+	d.jobs.Remember(state)
+	must(0, d.MigrateLedger(ctx, job))
+	must(0, d.MigrateSlowdowns(ctx, job))
 }
