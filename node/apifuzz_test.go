@@ -154,7 +154,7 @@ func serveAPI(f testing.TB) *http.Client {
 	if err := app.Start(f.Context()); err != nil {
 		f.Fatal(err)
 	}
-	if _, _, err := app.ImportRuns(f.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(f.Context(), pagerankRuns()); err != nil {
 		f.Fatal(err)
 	}
 	sockets, err := filepath.Glob(filepath.Join(dir, "*.sock"))

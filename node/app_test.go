@@ -81,7 +81,7 @@ func TestPolicyOffRetracts(t *testing.T) {
 	}
 	app := start(share.Both)
 	connect(app)
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the reader has summary and model", func() bool { return usable() == 2 })
@@ -97,7 +97,7 @@ func TestPolicyOffRetracts(t *testing.T) {
 // TestDeletedRunsAreWithdrawn: what was shared follows the private runs.
 func TestDeletedRunsAreWithdrawn(t *testing.T) {
 	app := startNode(t, "acme", nil, node.Options{})
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	usable := func() int {
@@ -108,14 +108,14 @@ func TestDeletedRunsAreWithdrawn(t *testing.T) {
 		return len(records)
 	}
 	eventually(t, "summary and model are shared", func() bool { return usable() == 2 })
-	if _, _, err := app.DeleteRuns(t.Context(), []string{pagerankRuns()[0].ID()}, ""); err != nil {
+	if _, _, err := app.Runs().Delete(t.Context(), []string{pagerankRuns()[0].ID()}, ""); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "both are withdrawn, two runs being too few", func() bool { return usable() == 0 })
-	if runs, _, err := app.DeleteRuns(t.Context(), nil, " Weekly "); runs != 0 || err != nil {
+	if runs, _, err := app.Runs().Delete(t.Context(), nil, " Weekly "); runs != 0 || err != nil {
 		t.Errorf("%d runs of a job of another name deleted (%v)", runs, err)
 	}
-	if runs, _, err := app.DeleteRuns(t.Context(), nil, " weekly"); runs != 2 || err != nil {
+	if runs, _, err := app.Runs().Delete(t.Context(), nil, " weekly"); runs != 2 || err != nil {
 		t.Errorf("%d runs of the job deleted (%v), want 2", runs, err)
 	}
 	for _, wrong := range [][]string{nil, {"12345678"}} {
@@ -123,7 +123,7 @@ func TestDeletedRunsAreWithdrawn(t *testing.T) {
 		if wrong != nil {
 			job = "weekly"
 		}
-		if _, _, err := app.DeleteRuns(t.Context(), wrong, job); !errors.Is(err, model.ErrInvalid) {
+		if _, _, err := app.Runs().Delete(t.Context(), wrong, job); !errors.Is(err, model.ErrInvalid) {
 			t.Errorf("IDs %v and job %q: error %v", wrong, job, err)
 		}
 	}
@@ -133,14 +133,14 @@ func TestDeletedRunsAreWithdrawn(t *testing.T) {
 func TestDeletionsAtOnce(t *testing.T) {
 	app := startNode(t, "acme", nil, node.Options{})
 	for range 10 {
-		if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 			t.Fatal(err)
 		}
 		var all errgroup.Group
 		var deleted atomic.Int64
 		for range 4 {
 			all.Go(func() error {
-				n, _, err := app.DeleteRuns(t.Context(), nil, "weekly")
+				n, _, err := app.Runs().Delete(t.Context(), nil, "weekly")
 				deleted.Add(int64(n))
 				return err
 			})
@@ -161,7 +161,7 @@ func TestAuthorsViaOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, _, err := far.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := far.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	counted := func(status, topics, peers uint32) bool {
@@ -169,11 +169,11 @@ func TestAuthorsViaOthers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, err := near.Topics(t.Context(), false)
+		all, err := near.Topics().List(t.Context(), false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		known, err := near.Peers(t.Context())
+		known, err := near.Peers().List().List(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,7 +189,7 @@ func TestAuthorsViaOthers(t *testing.T) {
 		return s.GetReceivedRecords() == status && inTopics == topics && ofPeers == peers
 	}
 	eventually(t, "the records of the far node count everywhere", func() bool { return counted(2, 2, 2) })
-	if _, _, err := far.DeleteRuns(t.Context(), nil, "weekly"); err != nil {
+	if _, _, err := far.Runs().Delete(t.Context(), nil, "weekly"); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "withdrawn records count nowhere", func() bool { return counted(0, 0, 0) })
@@ -200,10 +200,10 @@ func TestAuthorsViaOthers(t *testing.T) {
 func TestPreviewIsWhatLeaves(t *testing.T) {
 	author := startNode(t, "acme", nil, node.Options{})
 	reader := startNode(t, "globex", nil, node.Options{})
-	if _, _, err := author.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := author.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
-	preview, err := author.PreviewShare(t.Context())
+	preview, err := author.Publication().Preview(t.Context(), share.Trial{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,11 +220,11 @@ func TestPreviewIsWhatLeaves(t *testing.T) {
 		bodies[r.Key] = string(r.Body)
 	}
 	// Under another policy, something else would.
-	would, err := author.PreviewShareAs(t.Context(), share.Trial{Mode: share.Models})
+	would, err := author.Publication().Preview(t.Context(), share.Trial{Mode: share.Models})
 	if err != nil || len(would.GetRecords()) != 1 || would.GetRecords()[0].GetModel() == nil {
 		t.Errorf("with policy models %d records would leave (%v), want the model", len(would.GetRecords()), err)
 	}
-	if _, err := author.PreviewShareAs(t.Context(), share.Trial{Mode: "some"}); !errors.Is(err, share.ErrPolicy) {
+	if _, err := author.Publication().Preview(t.Context(), share.Trial{Mode: "some"}); !errors.Is(err, share.ErrPolicy) {
 		t.Errorf("an unknown policy: error %v", err)
 	}
 	for _, p := range preview.GetRecords() {
@@ -267,7 +267,7 @@ func TestLostRunsAreNotRetracted(t *testing.T) {
 		}
 	}
 	with(func(app *node.App) {
-		if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "summary and model are shared", func() bool { return own(app) == 2 })
@@ -280,11 +280,11 @@ func TestLostRunsAreNotRetracted(t *testing.T) {
 		for i := range runs {
 			runs[i].Workload.Job = "other"
 		}
-		if _, _, err := app.ImportRuns(t.Context(), runs); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), runs); err != nil {
 			t.Fatal(err)
 		}
 		// The lost database may have had a retraction of this job.
-		if resumed, err := app.ResumeSharing(t.Context(), false); err != nil || !resumed.GetWasHeld() {
+		if resumed, err := app.Publication().Resume(t.Context(), false); err != nil || !resumed.GetWasHeld() {
 			t.Fatalf("sharing was not on hold: %v", err)
 		}
 		eventually(t, "new runs are shared beside the old", func() bool { return own(app) == 4 })

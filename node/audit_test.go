@@ -15,11 +15,11 @@ func TestWhatLeftIsOnRecord(t *testing.T) {
 	if err := author.Network().Connect(t.Context(), reader.Network().Addrs()[0].String()); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := author.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := author.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the reader has summary and model", func() bool { return received(reader) == 2 })
-	log, err := author.Audit(t.Context(), &karasuv1.ListAuditRequest{})
+	log, err := author.Publication().Audit(t.Context(), &karasuv1.ListAuditRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func TestWhatLeftIsOnRecord(t *testing.T) {
 		if h.Author != author.Network().ID() {
 			continue
 		}
-		shown, err := author.Record(t.Context(), h.ID.String())
+		shown, err := author.Publication().Record(t.Context(), h.ID.String())
 		if err != nil || shown.GetSignatureProblem() != "" || shown.GetBodyProblem() != "" {
 			t.Fatalf("%v, %v", shown, err)
 		}
@@ -38,10 +38,10 @@ func TestWhatLeftIsOnRecord(t *testing.T) {
 			t.Errorf("%s %s left, and the log does not say so: %v", h.Kind, h.Key, log.GetEntries())
 		}
 	}
-	if limited, err := author.Audit(t.Context(), &karasuv1.ListAuditRequest{Limit: 1}); err != nil || len(limited.GetEntries()) != 1 || limited.GetTotal() < 2 {
+	if limited, err := author.Publication().Audit(t.Context(), &karasuv1.ListAuditRequest{Limit: 1}); err != nil || len(limited.GetEntries()) != 1 || limited.GetTotal() < 2 {
 		t.Errorf("%v, %v", limited, err)
 	}
-	log, err = reader.Audit(t.Context(), &karasuv1.ListAuditRequest{})
+	log, err = reader.Publication().Audit(t.Context(), &karasuv1.ListAuditRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,5 +6,5 @@ import (
 
 // newCheckpoints returns the advisor on stage outputs to persist.
 func (a *App) newCheckpoints() *checkpoint.Advisor {
-	return checkpoint.New(checkpoint.Options{Executions: a.private, Predictors: a, JobOf: a.importer.JobOf, Catalog: a.catalog})
+	return checkpoint.New(checkpoint.Options{Executions: a.private, Predictors: a.PeerModels(), JobOf: a.importer.JobOf, Catalog: a.catalog})
 }

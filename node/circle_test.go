@@ -11,8 +11,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
+	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -67,7 +69,7 @@ func TestCircle(t *testing.T) {
 	oldID, freshID := old.Network().ID(), fresh.Network().ID()
 	change := func(c membership.Change) {
 		t.Helper()
-		if _, err := admin.ChangeMembers(t.Context(), c); err != nil {
+		if _, err := admin.Circle().ChangeMembers(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -78,15 +80,15 @@ func TestCircle(t *testing.T) {
 	// The stranger may dial the founding admin, who hangs up.
 	_ = dial(t, fresh, admin)
 	eventually(t, "the stranger is kept out", func() bool {
-		peers, err := admin.Peers(t.Context())
+		peers, err := admin.Peers().List().List(t.Context())
 		return err == nil && !linked(admin, fresh) && slices.ContainsFunc(peers, func(p *karasuv1.Peer) bool {
 			return p.GetPeerId() == freshID.String() && p.GetTurnedAway() > 0
 		})
 	})
-	if _, err := old.ChangeMembers(t.Context(), membership.Change{Organisation: freshID}); !errors.Is(err, membership.ErrNotAdmin) {
+	if _, err := old.Circle().ChangeMembers(t.Context(), membership.Change{Organisation: freshID}); !errors.Is(err, membership.ErrNotAdmin) {
 		t.Errorf("a member changes the list: error %v, want %v", err, membership.ErrNotAdmin)
 	}
-	if _, _, err := fresh.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := fresh.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	change(membership.Change{Organisation: freshID, Name: "initech"})
@@ -100,7 +102,7 @@ func TestCircle(t *testing.T) {
 	eventually(t, "it is gone, and so is what it shared", func() bool {
 		return usableOf(admin, freshID)+usableOf(old, freshID) == 0 && !linked(admin, fresh) && !linked(old, fresh)
 	})
-	members, err := old.Members(t.Context())
+	members, err := old.Circle().Members(t.Context())
 	if err != nil || members.GetRevision() != 3 || len(members.GetMembers()) != 3 || !members.GetMembers()[2].GetDropped() || members.GetMayChange() {
 		t.Errorf("members as another sees them: %v, %v", members, err)
 	}
@@ -130,17 +132,17 @@ func TestHostsOfAnOrganisation(t *testing.T) {
 	_ = dial(t, second, admin)
 	eventually(t, "who was not introduced is kept out", func() bool { return len(admin.Network().TurnedAway()) > 0 && !linked(admin, second) })
 	for i, want := range []bool{true, false} {
-		res, err := admin.AnnounceOrganisation(t.Context(), grant.Record.Envelope)
+		res, err := admin.Circle().AnnounceOrganisation(t.Context(), grant.Record.Envelope)
 		if err != nil || res.GetNew() != want || res.GetOrganisationId() != founder.String() {
 			t.Fatalf("announced for the %d. time: %v, %v", i+1, res, err)
 		}
 	}
-	if _, err := admin.AnnounceOrganisation(t.Context(), []byte("x")); !errors.Is(err, node.ErrRefused) {
-		t.Errorf("announcing nonsense: error %v, want %v", err, node.ErrRefused)
+	if _, err := admin.Circle().AnnounceOrganisation(t.Context(), []byte("x")); !errors.Is(err, members.ErrRefused) {
+		t.Errorf("announcing nonsense: error %v, want %v", err, members.ErrRefused)
 	}
 	eventually(t, "the second host is let in", func() bool { return linked(admin, second) || dial(t, second, admin) == nil && linked(admin, second) })
 	for _, app := range []*node.App{admin, second} {
-		if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -152,7 +154,7 @@ func TestHostsOfAnOrganisation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.AnnounceOrganisation(t.Context(), rotated.Envelope); err != nil {
+	if _, err := admin.Circle().AnnounceOrganisation(t.Context(), rotated.Envelope); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "after the rotation the second host and its share are gone", func() bool { return usableOf(admin, founder) == 1 && !linked(admin, second) })
@@ -165,28 +167,28 @@ func TestRetract(t *testing.T) {
 	if err := dial(t, app, reader); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	id := app.Network().ID()
 	for _, c := range []*karasuv1.RetractShareRequest{{Job: " weekly "}, {Topic: "aws-ec2/*/pagerank"}} {
 		eventually(t, "the reader has the summary", func() bool { return usableOf(reader, id) == 1 })
-		res, err := app.Retract(t.Context(), c)
+		res, err := app.Publication().Retract(t.Context(), c)
 		if err != nil || res.GetWithdrawn() != 2 || len(res.GetJobs())+len(res.GetTopics()) != 1 {
 			t.Fatalf("%v: %v, %v", c, res, err)
 		}
 		eventually(t, "the reader uses nothing of it", func() bool { return usableOf(reader, id) == 0 })
-		preview, err := app.PreviewShare(t.Context())
+		preview, err := app.Publication().Preview(t.Context(), share.Trial{})
 		if err != nil || len(preview.GetRecords()) != 0 || len(preview.GetWithheld()) != 1 {
 			t.Errorf("%v: the preview shows %v, %v", c, preview, err)
 		}
 		c.Undo = true
-		if res, err = app.Retract(t.Context(), c); err != nil || res.GetShared() != 2 || len(res.GetJobs())+len(res.GetTopics()) != 0 {
+		if res, err = app.Publication().Retract(t.Context(), c); err != nil || res.GetShared() != 2 || len(res.GetJobs())+len(res.GetTopics()) != 0 {
 			t.Fatalf("undo %v: %v, %v", c, res, err)
 		}
 	}
 	for _, c := range []*karasuv1.RetractShareRequest{{Job: "misspelt"}, {Topic: "one/two"}, {Job: "weekly", Undo: true}, {Topic: "a/b/c", Undo: true}} {
-		if res, err := app.Retract(t.Context(), c); err == nil {
+		if res, err := app.Publication().Retract(t.Context(), c); err == nil {
 			t.Errorf("%v: %v, want an error", c, res)
 		}
 	}

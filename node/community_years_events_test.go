@@ -10,6 +10,7 @@ import (
 	rpc "connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -120,7 +121,7 @@ func (h *simulatedHub) hostPrivateHub(step int) {
 	}
 	private.start()
 	first := publish(0)
-	preview, err := private.PreviewShare(w.t.Context())
+	preview, err := private.Publication().Preview(w.t.Context(), share.Trial{})
 	w.must(err)
 	h.joinedBy[member.Network().ID()] = slices.Contains(preview.GetForwardedOrganisations(), member.name)
 	private.stop()

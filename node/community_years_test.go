@@ -112,7 +112,7 @@ func (r *resident) study(number int) {
 	for i := range runs {
 		runs[i].Workload.Algorithm, runs[i].Workload.Job = algorithm, algorithm
 	}
-	_, _, err := r.ImportRuns(r.w.t.Context(), runs)
+	_, _, err := r.Importer().ImportRuns(r.w.t.Context(), runs)
 	r.w.must(err)
 	r.sign(algorithm, true)
 }
@@ -123,7 +123,7 @@ func (r *resident) sign(algorithm string, published bool) {
 }
 
 func (r *resident) retract(algorithm string) {
-	_, err := r.Retract(r.w.t.Context(), &karasuv1.RetractShareRequest{Topic: "*/*/" + algorithm})
+	_, err := r.Publication().Retract(r.w.t.Context(), &karasuv1.RetractShareRequest{Topic: "*/*/" + algorithm})
 	r.w.must(err)
 	r.sign(algorithm, false)
 }
@@ -153,7 +153,7 @@ func (r *resident) restore() {
 	_, err := r.home.Restore(ctx, bytes.NewReader(r.backup))
 	r.w.must(err)
 	r.start()
-	_, err = r.ResumeSharing(ctx, false)
+	_, err = r.Publication().Resume(ctx, false)
 	r.w.must(err)
 	clear(r.signed)
 	for algorithm := range r.publishes {

@@ -8,6 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 )
@@ -57,13 +58,13 @@ func TestReloadDelegation(t *testing.T) {
 	first := startNode(t, "acme", keyed(t, &key, &acme), node.Options{})
 	second := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	own := second.Network().ID()
-	if _, err := second.ReloadDelegation(t.Context()); !errors.Is(err, membership.ErrDelegation) {
+	if _, err := second.Circle().ReloadDelegation(t.Context()); !errors.Is(err, membership.ErrDelegation) {
 		t.Errorf("without a delegation: error %v, want %v", err, membership.ErrDelegation)
 	}
 	if err := dial(t, second, first); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := second.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := second.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "it shares on its own", func() bool { return usableOf(first, own) == 1 })
@@ -72,7 +73,7 @@ func TestReloadDelegation(t *testing.T) {
 		if _, err := home.Import(g, time.Now()); err != nil {
 			t.Fatal(err)
 		}
-		res, err := second.ReloadDelegation(t.Context())
+		res, err := second.Circle().ReloadDelegation(t.Context())
 		if err != nil || res.GetRestartNeeded() || res.GetOrganisationId() != acme.String() || res.GetHostId() != own.String() || res.GetNotAfter() != g.Delegation.NotAfter.Unix() {
 			t.Fatalf("reload: %v, %v", res, err)
 		}
@@ -87,7 +88,7 @@ func TestReloadDelegation(t *testing.T) {
 		t.Fatal(err)
 	}
 	follow(grantTo(t, home, key))
-	if _, err := first.AnnounceOrganisation(t.Context(), rotated.Envelope); err != nil {
+	if _, err := first.Circle().AnnounceOrganisation(t.Context(), rotated.Envelope); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "what it shares is of the new epoch", func() bool {
@@ -110,7 +111,7 @@ func TestReloadDelegation(t *testing.T) {
 	if _, err := home.Import(grantAt(t, key, next, time.Now()), time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if res, err := second.ReloadDelegation(t.Context()); err != nil || !res.GetRestartNeeded() || second.Network().ID() != own {
+	if res, err := second.Circle().ReloadDelegation(t.Context()); err != nil || !res.GetRestartNeeded() || second.Network().ID() != own {
 		t.Errorf("with a new key: %v, %v; want that a start is needed", res, err)
 	}
 }
@@ -144,10 +145,10 @@ func TestRevokedHost(t *testing.T) {
 	inCircle(&acme)(&otherHome, &otherConfig)
 	other, stop := startIn(t, otherHome, otherConfig, node.Options{})
 
-	if _, err := first.ChangeMembers(t.Context(), membership.Change{Organisation: other.Network().ID(), Name: "globex"}); err != nil {
+	if _, err := first.Circle().ChangeMembers(t.Context(), membership.Change{Organisation: other.Network().ID(), Name: "globex"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := first.AnnounceOrganisation(t.Context(), grant.Record.Envelope); err != nil {
+	if _, err := first.Circle().AnnounceOrganisation(t.Context(), grant.Record.Envelope); err != nil {
 		t.Fatal(err)
 	}
 	join := func(a, b *node.App) {
@@ -157,7 +158,7 @@ func TestRevokedHost(t *testing.T) {
 	join(first, other)
 	join(first, lost)
 	for _, app := range []*node.App{first, lost} {
-		if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -169,14 +170,14 @@ func TestRevokedHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := first.AnnounceOrganisation(t.Context(), revocation.Envelope); err != nil {
+	if _, err := first.Circle().AnnounceOrganisation(t.Context(), revocation.Envelope); err != nil {
 		t.Fatal(err)
 	}
 	out := func() bool {
 		return usableOf(first, acme) == 1 && usableOf(other, acme) == 1 && !linked(first, lost) && !linked(other, lost)
 	}
 	eventually(t, "the revoked host is out, and what it shared is gone", out)
-	if _, err := other.AnnounceOrganisation(t.Context(), grant.Record.Envelope); !errors.Is(err, membership.ErrDelegation) || !errors.Is(err, node.ErrRefused) {
+	if _, err := other.Circle().AnnounceOrganisation(t.Context(), grant.Record.Envelope); !errors.Is(err, membership.ErrDelegation) || !errors.Is(err, members.ErrRefused) {
 		t.Errorf("announcing its delegation again: error %v, want %v", err, membership.ErrDelegation)
 	}
 
@@ -197,10 +198,10 @@ func TestRevokedHost(t *testing.T) {
 	if _, err := lostHome.Import(again, now); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := lost.ReloadDelegation(t.Context()); err != nil {
+	if _, err := lost.Circle().ReloadDelegation(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := first.AnnounceOrganisation(t.Context(), again.Record.Envelope); err != nil {
+	if _, err := first.Circle().AnnounceOrganisation(t.Context(), again.Record.Envelope); err != nil {
 		t.Fatal(err)
 	}
 	join(first, lost)

@@ -1,6 +1,5 @@
-// Package node is the daemon: it wires the two databases, the network, the share
-// policy, the advisor and the local API into one [App], and knows where they keep
-// their things ([Home], [Config]).
+// Package node wires the daemon and runs its lifecycle. Its behaviour is in the folders below, which
+// docs/design/architecture.md lists in the order of their imports.
 //
-// [New] validates and opens, [App.Start] starts, [App.Stop] waits for the end.
+// [New] validates and opens, [App.Start] starts, and [App.Stop] waits for the end.
 package node

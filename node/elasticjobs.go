@@ -18,7 +18,7 @@ func (a *App) newElastic(ctx context.Context, history *training.History) (err er
 		Judge: jobs.Judge{Loader: jobs.LoaderOf(history.Store), Catalog: a.catalog, Labels: a.labels},
 	}
 	a.elastic, err = elastic.New(ctx, elastic.Options{
-		Store: a.private, Peers: trainingPeers{a}, Cluster: a.config.Elastic.Cluster(), Now: time.Now, Logger: logger,
+		Store: a.private, Peers: a.PeerModels(), Cluster: a.config.Elastic.Cluster(), Now: time.Now, Logger: logger,
 		Machine: a.catalog.Lookup, Alike: a.alike, SameMachines: a.catalog.SameMachines, Runtimes: runs.Runtimes, OnHistory: history.Update,
 	})
 	if err == nil && a.config.Elastic.HTTP != "" {

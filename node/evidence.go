@@ -7,10 +7,8 @@ import (
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/api/ignored"
 	"github.com/karasu-project/karasu/node/base/users"
-	"github.com/karasu-project/karasu/node/network/exchange"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -28,21 +26,9 @@ func (a *App) openEvidence() (*ignored.Service, error) {
 
 // isUser reports whether a name is that of a user's token, or of a user whose jobs remain.
 func (a *App) isUser(ctx context.Context, user users.User) (bool, error) {
-	if slices.ContainsFunc(a.tokens.List(), func(t *karasuv1.ApiToken) bool { return t.GetName() == string(user) && isUserToken(t) }) {
+	if slices.ContainsFunc(a.tokens.List(), func(t *karasuv1.ApiToken) bool { return t.GetName() == string(user) && api.IsUserToken(t) }) {
 		return true, nil
 	}
 	owned, err := a.private.SelectWorkloads(ctx, private.Filter{JobPrefix: user.Prefix()})
 	return len(owned) > 0 && users.Of(owned[0].Workload.Job) == user, err
-}
-
-func isUserToken(t *karasuv1.ApiToken) bool {
-	return slices.Contains(t.GetScopes(), string(api.ScopeUser))
-}
-
-// admit decides whether the node stores and forwards a valid record of another node.
-func (a *App) admit(r *commons.Record) error {
-	if a.commons.Blocked(r) {
-		return exchange.ErrBlocked
-	}
-	return a.circle.Admit(r)
 }

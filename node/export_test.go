@@ -1,9 +1,11 @@
 package node
 
 import (
+	"net"
 	"time"
 
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/production/tuning"
 )
 
@@ -20,3 +22,9 @@ func (a *App) ReviewSoon() { a.sharing.RefreshSoon() }
 func (a *App) Departures() *departure.Service { return a.departures }
 
 func (a *App) Tuning() *tuning.Service { return a.tuning }
+
+// Circle returns what the API asks about organisations.
+func (a *App) Circle() *members.Service { return &a.members }
+
+// MetricsAddr is where metrics are served.
+func (a *App) MetricsAddr() net.Addr { return a.metrics.Addr() }

@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -47,7 +48,7 @@ func TestExecutionsStayPrivate(t *testing.T) {
 	for n := range 4 {
 		all = append(all, secretExecution(n+1))
 	}
-	done, err := app.ImportExecutions(t.Context(), all, naming.Hints{})
+	done, err := app.Importer().ImportExecutions(t.Context(), all, naming.Hints{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +57,7 @@ func TestExecutionsStayPrivate(t *testing.T) {
 			t.Errorf("%+v", d)
 		}
 	}
-	preview, err := app.PreviewShare(t.Context())
+	preview, err := app.Publication().Preview(t.Context(), share.Trial{})
 	if err != nil || len(preview.GetRecords()) == 0 {
 		t.Fatalf("nothing would be shared: %+v (%v)", preview, err)
 	}
@@ -76,11 +77,11 @@ func TestRulesChange(t *testing.T) {
 	var home config.Home
 	app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 	ctx := t.Context()
-	done, err := app.ImportExecutions(ctx, []model.Execution{secretExecution(1), secretExecution(2)}, naming.Hints{Infrastructure: "aws-ec2"})
+	done, err := app.Importer().ImportExecutions(ctx, []model.Execution{secretExecution(1), secretExecution(2)}, naming.Hints{Infrastructure: "aws-ec2"})
 	if err != nil || done[0].GetRunId() != "" || done[0].GetReason() != string(naming.NoRule) {
 		t.Fatalf("without rules: %+v (%v)", done, err)
 	}
-	groups, n, err := app.Unmatched(ctx)
+	groups, n, err := app.Importer().Unmatched(ctx)
 	if err != nil || n != 2 || len(groups) != 1 || groups[0].GetSuggestion() == "" {
 		t.Fatalf("unmatched: %d in %+v (%v)", n, groups, err)
 	}
@@ -89,7 +90,7 @@ func TestRulesChange(t *testing.T) {
 		if err := os.WriteFile(home.ConfigFile(), []byte("organisation = 'acme'\n"+rules), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := app.ApplyRules(ctx)
+		got, err := app.Importer().ApplyRules(ctx)
 		if (err == nil) != (want != nil) {
 			t.Fatalf("%s: %v", rules, err)
 		}
@@ -107,27 +108,27 @@ func TestRulesChange(t *testing.T) {
 	apply(rule, &karasuv1.ApplyRulesResponse{Rules: 1, Executions: 2, Runs: 2, Added: 2})
 	apply("[[workload]]\nname = '('\n", nil)
 	apply("[[workload]]\nname = '.'\nalgorithm = 'a'\njob = 'j'\nmachine_type = 'm4.xlarge'\n"+rule, &karasuv1.ApplyRulesResponse{Rules: 2, Executions: 2, Runs: 2, Changed: 2})
-	workloads, err := app.Workloads(ctx)
+	workloads, err := app.Runs().Workloads(ctx)
 	if err != nil || len(workloads) != 1 || workloads[0].GetJob() != "j" || workloads[0].GetOk() != 2 {
 		t.Errorf("workloads %+v (%v)", workloads, err)
 	}
 	apply("[[workload]]\nname = '.'\nalgorithm = 'a'\njob = 'j'\nmachine_type = 'm4.xxl'\n", &karasuv1.ApplyRulesResponse{Rules: 1, Executions: 2, Removed: 2})
-	if groups, _, err = app.Unmatched(ctx); err != nil || groups[0].GetReason() != string(naming.BadMachineType) {
+	if groups, _, err = app.Importer().Unmatched(ctx); err != nil || groups[0].GetReason() != string(naming.BadMachineType) {
 		t.Errorf("unmatched: %+v (%v)", groups, err)
 	}
-	got, err := app.Execution(ctx, secretExecution(1).Origin, "")
+	got, err := app.Importer().Execution(ctx, secretExecution(1).Origin, "")
 	if err != nil || len(got.GetExecution().GetGraph().GetStages()) != 1 || got.GetHints().GetInfrastructure() != "aws-ec2" {
 		t.Errorf("execution %+v (%v)", got, err)
 	}
 	for _, c := range [][2]string{{"", ""}, {"a", "b"}} {
-		if _, err := app.Execution(ctx, c[0], c[1]); !errors.Is(err, model.ErrInvalid) {
+		if _, err := app.Importer().Execution(ctx, c[0], c[1]); !errors.Is(err, model.ErrInvalid) {
 			t.Errorf("%q: error %v", c, err)
 		}
 	}
-	if _, err := app.Execution(ctx, "spark/none", ""); !errors.Is(err, private.ErrNoExecution) {
+	if _, err := app.Importer().Execution(ctx, "spark/none", ""); !errors.Is(err, private.ErrNoExecution) {
 		t.Errorf("none: error %v", err)
 	}
-	if _, err := app.ImportExecutions(ctx, nil, naming.Hints{Infrastructure: "A b"}); !errors.Is(err, model.ErrInvalid) {
+	if _, err := app.Importer().ImportExecutions(ctx, nil, naming.Hints{Infrastructure: "A b"}); !errors.Is(err, model.ErrInvalid) {
 		t.Errorf("bad hint: error %v", err)
 	}
 	if d := cmp.Diff(uint32(2), func() uint32 { s, _ := app.Status(ctx); return s.GetUnmatchedExecutions() }()); d != "" {
@@ -139,7 +140,7 @@ func TestRulesChange(t *testing.T) {
 func TestRulesCountWithoutWhoAppliedThem(t *testing.T) {
 	var home config.Home
 	app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
-	if _, err := app.ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"}); err != nil {
+	if _, err := app.Importer().ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"}); err != nil {
 		t.Fatal(err)
 	}
 	rules := "organisation = 'acme'\n[[workload]]\nname = '.'\nalgorithm = 'a'\njob = 'new'\nmachine_type = 'm4.xlarge'\n"
@@ -148,7 +149,7 @@ func TestRulesCountWithoutWhoAppliedThem(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if done, err := app.ApplyRules(gone); err != nil || done.GetAdded() != 1 {
+	if done, err := app.Importer().ApplyRules(gone); err != nil || done.GetAdded() != 1 {
 		t.Errorf("%v, %v: want the run named", done, err)
 	}
 }
@@ -161,7 +162,7 @@ func TestRulesChangeWhileNaming(t *testing.T) {
 		app := startNode(t, "acme", func(h *config.Home, _ *config.Config) { home = *h }, node.Options{})
 		var all errgroup.Group
 		all.Go(func() error {
-			_, err := app.ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"})
+			_, err := app.Importer().ImportExecutions(t.Context(), []model.Execution{secretExecution(1)}, naming.Hints{Infrastructure: "aws-ec2"})
 			return err
 		})
 		for _, job := range []string{"old", "new"} {
@@ -171,14 +172,14 @@ func TestRulesChangeWhileNaming(t *testing.T) {
 				t.Fatal(err)
 			}
 			all.Go(func() error {
-				_, err := app.ApplyRules(t.Context())
+				_, err := app.Importer().ApplyRules(t.Context())
 				return err
 			})
 		}
 		if err := all.Wait(); err != nil {
 			t.Fatal(err)
 		}
-		workloads, err := app.Workloads(t.Context())
+		workloads, err := app.Runs().Workloads(t.Context())
 		if err != nil || len(workloads) != 1 || workloads[0].GetJob() != "new" || workloads[0].GetOk() != 1 {
 			t.Fatalf("%v (%v), want one run of the job new", workloads, err)
 		}

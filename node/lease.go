@@ -8,19 +8,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/store/private"
 )
-
-// HeldError means that a daemon on another host uses the home. It wraps private.ErrInUse.
-type HeldError = lease.HeldError
-
-// CheckOtherHosts returns a [HeldError] if a daemon on another host uses the home. If one has
-// crashed there, finding that out takes half a minute.
-func CheckOtherHosts(ctx context.Context, home config.Home) error {
-	return lease.Check(ctx, home.DataDir)
-}
 
 // leaseHome must succeed before anything in the data folder is opened.
 func (a *App) leaseHome(ctx context.Context) (*lease.Lease, error) {

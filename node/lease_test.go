@@ -10,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
@@ -34,7 +35,7 @@ func TestASecondHostOpensNoDatabase(t *testing.T) {
 	if err == nil {
 		t.Fatal("the second host has opened the home", app.Stop(t.Context()))
 	}
-	if held, ok := errors.AsType[*node.HeldError](err); !ok || held.Host != "login1" {
+	if held, ok := errors.AsType[*lease.HeldError](err); !ok || held.Host != "login1" {
 		t.Errorf("error %v, want one that names login1", err)
 	}
 	if _, err := os.Stat(home.CommonsDir()); err == nil {

@@ -55,7 +55,7 @@ func startLeaver(t *testing.T, peer *node.App) *member {
 		for j := range runs {
 			runs[j].Workload.Job = fmt.Sprint("job-", i)
 		}
-		if _, _, err := m.ImportRuns(t.Context(), runs); err != nil {
+		if _, _, err := m.Importer().ImportRuns(t.Context(), runs); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -66,7 +66,7 @@ func startLeaver(t *testing.T, peer *node.App) *member {
 
 func (m *member) retractAll() *karasuv1.RetractShareResponse {
 	m.t.Helper()
-	res, err := m.Retract(m.t.Context(), &karasuv1.RetractShareRequest{Topic: "*/*/*"})
+	res, err := m.Publication().Retract(m.t.Context(), &karasuv1.RetractShareRequest{Topic: "*/*/*"})
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestStoppingDeliversRetractions(t *testing.T) {
 	hub := startNode(t, "hub", nil, node.Options{})
 	leaver := startLeaver(t, hub)
 	for i := range leavingJobs {
-		if _, _, err := leaver.DeleteRuns(t.Context(), nil, fmt.Sprint("job-", i)); err != nil {
+		if _, _, err := leaver.Runs().Delete(t.Context(), nil, fmt.Sprint("job-", i)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -140,7 +140,7 @@ func TestStoppingDeliversRetractions(t *testing.T) {
 func TestRetractionOfUnsentRecordsIsNotPending(t *testing.T) {
 	t.Parallel()
 	m := startMember(t, "alone")
-	if _, _, err := m.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := m.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the job is published", func() bool { return usableOf(m.App, m.Network().ID()) == 1 })

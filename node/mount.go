@@ -24,8 +24,8 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(a.analyses, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(taskmatch.New(a.private), a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
-	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active, NeverLeft: a.neverLeft, AwaitPublication: a.sharing.PublishDue}
-	topics := browse.Topics{Commons: a.commons, Signer: a.signer, Advisor: a.advisor, Labels: a.labels, AwaitRecords: a.awaitRecords, Fetch: a.fetchUnused}
+	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active, NeverLeft: a.publication.NeverLeft, AwaitPublication: a.sharing.PublishDue}
+	topics := a.Topics()
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewCorrectionServiceHandler(a.importer, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewDefinitionServiceHandler(definition.Service{Catalog: a.catalog}, a.server.HandlerOptions()))
@@ -34,7 +34,7 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewFamilyServiceHandler(api.FamilyService{Advisor: a.advisor}, a.server.HandlerOptions()))
 	changes := jobservice.Service{DB: a.private, Advisor: a.advisor, Importer: a.importer, Tuning: a.tuning, Sharing: a.sharing}
 	a.server.Mount(karasuv1connect.NewJobServiceHandler(changes, a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(maintenance{a}, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(api.MaintenanceService{Resume: a.publication.Resume, Prune: a.Runs().Prune}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewProgramServiceHandler(topics, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewTrialServiceHandler(api.TrialService{Director: a.advisor.TrialService()}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewReviewServiceHandler(a.sharing, a.server.HandlerOptions()))

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model/modeltest"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/runs/importer"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/flink"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -15,7 +16,7 @@ import (
 
 func importOne(t *testing.T, app *node.App, e model.Execution) *karasuv1.ImportedExecution {
 	t.Helper()
-	done, err := app.ImportExecutions(t.Context(), []model.Execution{e}, naming.Hints{MachineType: "exec-4c-16g"})
+	done, err := app.Importer().ImportExecutions(t.Context(), []model.Execution{e}, naming.Hints{MachineType: "exec-4c-16g"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func TestNamesDoNotDependOnTheOrderOfOneImport(t *testing.T) {
 		var got [2]string
 		for i, e := range modeltest.Executions(2, "stock", 1) {
 			e.Name, e.Queue, e.Tasks.Seconds = "stock", []string{"dev", "prod"}[i], []float64{10, 1000}[i]
-			done, err := app.ImportBatch(t.Context(), []model.Execution{e}, naming.Hints{MachineType: "exec-4c-16g"}, continued && i > 0)
+			done, err := app.Importer().ImportBatch(t.Context(), []model.Execution{e}, naming.Hints{MachineType: "exec-4c-16g"}, importer.Batch{Continued: continued && i > 0})
 			if err != nil {
 				t.Fatal(err)
 			}

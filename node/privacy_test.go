@@ -135,7 +135,7 @@ func TestNothingPrivateLeaves(t *testing.T) {
 			RuntimeSeconds: 4000 / float64(4+i), Outcome: model.OK,
 		})
 	}
-	if _, _, err := author.ImportRuns(t.Context(), runs); err != nil {
+	if _, _, err := author.Importer().ImportRuns(t.Context(), runs); err != nil {
 		t.Fatal(err)
 	}
 	// A search adds runs of its own.

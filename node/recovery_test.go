@@ -85,12 +85,12 @@ func (s *star) store(app *node.App, job, algorithm string, automatic bool) {
 	for i := range runs {
 		runs[i].Workload.Job, runs[i].Workload.Algorithm, runs[i].AutoNamed = job, algorithm, automatic
 	}
-	_, _, err := app.ImportRuns(s.t.Context(), runs)
+	_, _, err := app.Importer().ImportRuns(s.t.Context(), runs)
 	s.ok(nil, err)
 }
 
 func (s *star) remove(member *node.App) {
-	s.ok(s.founder.ChangeMembers(s.t.Context(), membership.Change{Organisation: member.Network().ID(), Remove: true}))
+	s.ok(s.founder.Circle().ChangeMembers(s.t.Context(), membership.Change{Organisation: member.Network().ID(), Remove: true}))
 }
 
 // published returns the founder's jobs at a node; each job's algorithm is its name.
@@ -105,7 +105,7 @@ func (s *star) published(at *node.App) map[string]bool {
 }
 
 func (s *star) removedAt(at *node.App) map[string]bool {
-	list, err := at.Members(s.t.Context())
+	list, err := at.Circle().Members(s.t.Context())
 	s.ok(list, err)
 	ids := map[string]bool{}
 	for _, m := range list.GetMembers() {
@@ -139,7 +139,7 @@ func checkRecovery(s *star, rng *rand.Rand) {
 	for range 3 {
 		member, _ := s.start(s.newHome(nil), s.id.String())
 		s.members = append(s.members, member)
-		s.ok(s.founder.ChangeMembers(ctx, membership.Change{Organisation: member.Network().ID()}))
+		s.ok(s.founder.Circle().ChangeMembers(ctx, membership.Change{Organisation: member.Network().ID()}))
 	}
 	witness, leaver, laggard := s.members[0], s.members[1], s.members[2]
 	for _, job := range []string{"kept", "retracted", "topic", "revoked"} {
@@ -155,8 +155,8 @@ func checkRecovery(s *star, rng *rand.Rand) {
 		func() { s.meet(leaver) },
 		func() { s.meet(laggard); _ = laggard.Network().Host().Network().ClosePeer(s.id) },
 		func() { s.remove(leaver) },
-		func() { s.ok(s.founder.Retract(ctx, &karasuv1.RetractShareRequest{Job: "retracted"})) },
-		func() { s.ok(s.founder.Retract(ctx, &karasuv1.RetractShareRequest{Topic: "*/*/topic"})) },
+		func() { s.ok(s.founder.Publication().Retract(ctx, &karasuv1.RetractShareRequest{Job: "retracted"})) },
+		func() { s.ok(s.founder.Publication().Retract(ctx, &karasuv1.RetractShareRequest{Topic: "*/*/topic"})) },
 		func() { s.ok(approvals.RevokeApproval(ctx, rpc.NewRequest(&karasuv1.RevokeApprovalRequest{}))) },
 	)
 	jobs, removed := map[string]bool{"kept": true}, map[string]bool{leaver.Network().ID().String(): true}
@@ -190,18 +190,18 @@ func checkRecovery(s *star, rng *rand.Rand) {
 		func() { s.store(s.founder, "later", "later", false); jobs["later"] = true },
 		func() { s.store(laggard, "theirs", "pagerank", false) },
 		func() { s.remove(laggard); removed[laggard.Network().ID().String()] = true }, // may sign a stale list
-		func() { s.ok(s.founder.ResumeSharing(ctx, true)) },
+		func() { s.ok(s.founder.Publication().Resume(ctx, true)) },
 		func() {
 			publication := client.Service(s.conn, karasuv1connect.NewPublicationServiceClient)
 			_, _ = publication.PublishPending(ctx, rpc.NewRequest(&karasuv1.PublishPendingRequest{}))
 		},
 	)
 	receivedNothing(leaver, laggard, witness)
-	if _, err := s.founder.ChangeMembers(ctx, membership.Change{Organisation: leaver.Network().ID()}); !errors.Is(err, membership.ErrHeld) {
+	if _, err := s.founder.Circle().ChangeMembers(ctx, membership.Change{Organisation: leaver.Network().ID()}); !errors.Is(err, membership.ErrHeld) {
 		t.Errorf("adding a member during the hold: %v", err)
 	}
 
-	review, err := s.founder.ResumeSharing(ctx, false)
+	review, err := s.founder.Publication().Resume(ctx, false)
 	if err != nil || !slices.Equal(review.GetJobs(), []string{"kept", "later"}) {
 		t.Fatalf("resumed with %v: %v", review, err)
 	}

@@ -57,14 +57,14 @@ func TestReloadsAtOnce(t *testing.T) {
 			}
 			last = g.Delegation.NotAfter
 			all.Go(func() error {
-				_, err := app.ReloadDelegation(t.Context())
+				_, err := app.Circle().ReloadDelegation(t.Context())
 				return err
 			})
 		}
 		if err := all.Wait(); err != nil {
 			t.Fatal(err)
 		}
-		if d, g := app.signer.Delegation(), app.grant.Load().Delegation; !d.NotAfter.Equal(last) || !g.NotAfter.Equal(last) {
+		if d, g := app.signer.Delegation(), app.members.Grant.Load().Delegation; !d.NotAfter.Equal(last) || !g.NotAfter.Equal(last) {
 			t.Fatalf("round %d: it signs until %s and introduces itself until %s, want %s", round, d.NotAfter, g.NotAfter, last)
 		}
 	}

@@ -59,24 +59,24 @@ func useAtRandom(t *testing.T, app *node.App, rng *rand.Rand) {
 		}
 		switch rng.IntN(5) {
 		case 0:
-			_, _, err = app.DeleteRuns(ctx, nil, job)
+			_, _, err = app.Runs().Delete(ctx, nil, job)
 		case 1:
 			_, err = app.Advisor().Report(ctx, &karasuv1.ReportRunRequest{
 				Job: "weekly", Configuration: &karasuv1.Configuration{MachineType: "m4.xlarge", ScaleOut: 4},
 				RuntimeSeconds: runs[0].RuntimeSeconds, Outcome: karasuv1.Outcome_OUTCOME_OK, Repeat: true,
 			})
 		case 2:
-			_, err = app.Retract(ctx, &karasuv1.RetractShareRequest{Topic: "aws-ec2/spark/*", Undo: retracted})
+			_, err = app.Publication().Retract(ctx, &karasuv1.RetractShareRequest{Topic: "aws-ec2/spark/*", Undo: retracted})
 			retracted = !retracted
 		default:
-			if _, _, err = app.ImportRuns(ctx, runs); err == nil { // then overwrite one
+			if _, _, err = app.Importer().ImportRuns(ctx, runs); err == nil { // then overwrite one
 				runs[0].Metrics.CPU = &model.Percentiles{P50: rng.Float64(), P90: 1}
-				_, _, err = app.ImportRuns(ctx, runs[:1])
+				_, _, err = app.Importer().ImportRuns(ctx, runs[:1])
 			}
 		}
 	}
 	if err == nil { // a retraction refreshes the commons, so nothing changes after the backup
-		_, err = app.Retract(ctx, &karasuv1.RetractShareRequest{Topic: "gcp/*/*"})
+		_, err = app.Publication().Retract(ctx, &karasuv1.RetractShareRequest{Topic: "gcp/*/*"})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ func TestBackupRestored(t *testing.T) {
 	if err := app.Network().Connect(t.Context(), to); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the reader has what was shared", func() bool { return received(reader) == 2 })
@@ -91,7 +91,7 @@ func TestBackupRestored(t *testing.T) {
 	for i := range more {
 		more[i].Configuration.ScaleOut += 10
 	}
-	if _, _, err := app.ImportRuns(t.Context(), more); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), more); err != nil {
 		t.Fatal(err)
 	}
 	revisions := func(app *node.App) (most uint64) {
@@ -133,13 +133,13 @@ func TestBackupRestored(t *testing.T) {
 	for i := range other {
 		other[i].Configuration.ScaleOut += 20
 	}
-	if _, _, err := again.ImportRuns(t.Context(), other); err != nil {
+	if _, _, err := again.Importer().ImportRuns(t.Context(), other); err != nil {
 		t.Fatal(err)
 	}
 	if err := again.Network().Connect(t.Context(), to); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := again.ResumeSharing(t.Context(), false); err != nil {
+	if _, err := again.Publication().Resume(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the reader has what the restored node signed", func() bool { return revisions(reader) > 1_700_000_000 })
@@ -152,7 +152,7 @@ func TestBackupRestored(t *testing.T) {
 
 func TestRestoreRefuses(t *testing.T) {
 	app := startNode(t, "acme", nil, node.Options{})
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	file, _ := takeBackup(t, app)

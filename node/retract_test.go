@@ -25,7 +25,7 @@ func TestRetractionsAtOnce(t *testing.T) {
 			runs = append(runs, r)
 		}
 	}
-	if _, _, err := app.ImportRuns(t.Context(), runs); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), runs); err != nil {
 		t.Fatal(err)
 	}
 	for round := range 10 {
@@ -33,7 +33,7 @@ func TestRetractionsAtOnce(t *testing.T) {
 		var all errgroup.Group
 		for i := range jobs {
 			all.Go(func() error {
-				_, err := app.Retract(t.Context(), &karasuv1.RetractShareRequest{Job: fmt.Sprint("job-", i), Undo: undo})
+				_, err := app.Publication().Retract(t.Context(), &karasuv1.RetractShareRequest{Job: fmt.Sprint("job-", i), Undo: undo})
 				return err
 			})
 		}
@@ -67,7 +67,7 @@ func (f *fleeting) Err() error {
 // withdrawn soon.
 func TestRetractAndLeave(t *testing.T) {
 	app := startNode(t, "acme", nil, node.Options{})
-	if _, _, err := app.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := app.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	shared := func() int { return usableOf(app, app.Network().ID()) }
@@ -75,8 +75,8 @@ func TestRetractAndLeave(t *testing.T) {
 		eventually(t, "the job is shared", func() bool { return shared() == 1 })
 		ctx := &fleeting{Context: t.Context()}
 		ctx.left.Store(calls)
-		_, err := app.Retract(ctx, &karasuv1.RetractShareRequest{Job: "weekly"})
-		res, listed := app.Retract(t.Context(), &karasuv1.RetractShareRequest{})
+		_, err := app.Publication().Retract(ctx, &karasuv1.RetractShareRequest{Job: "weekly"})
+		res, listed := app.Publication().Retract(t.Context(), &karasuv1.RetractShareRequest{})
 		if listed != nil {
 			t.Fatal(listed)
 		}
@@ -87,7 +87,7 @@ func TestRetractAndLeave(t *testing.T) {
 			continue
 		}
 		eventually(t, fmt.Sprintf("the job is withdrawn although the caller left (after %d calls: %v)", calls, err), func() bool { return shared() == 0 })
-		if _, err := app.Retract(t.Context(), &karasuv1.RetractShareRequest{Job: "weekly", Undo: true}); err != nil {
+		if _, err := app.Publication().Retract(t.Context(), &karasuv1.RetractShareRequest{Job: "weekly", Undo: true}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -153,7 +153,7 @@ func TestPredictionsFromPeersAlone(t *testing.T) {
 		held[table.Job] = parts[2]
 		for i, app := range []*node.App{acme, globex} {
 			runs := runsOf(table.Job, parts[i])
-			if _, _, err := app.ImportRuns(t.Context(), runs); err != nil {
+			if _, _, err := app.Importer().ImportRuns(t.Context(), runs); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -188,7 +188,7 @@ func (s *site) approve(job string) {
 
 func (s *site) retract(job string) {
 	s.Helper()
-	_, err := s.Retract(s.Context(), &karasuv1.RetractShareRequest{Job: job})
+	_, err := s.Publication().Retract(s.Context(), &karasuv1.RetractShareRequest{Job: job})
 	s.check(err)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
+	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -53,11 +54,11 @@ func TestAliasesChangeNothingThatIsPublished(t *testing.T) {
 		if err := app.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := app.ImportRuns(t.Context(), runs); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), runs); err != nil {
 			t.Fatal(err)
 		}
 		askAboutPagerank(t, app)
-		preview, err := app.PreviewShare(t.Context())
+		preview, err := app.Publication().Preview(t.Context(), share.Trial{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +84,7 @@ func TestAliasesChangeNothingThatIsPublished(t *testing.T) {
 func TestQuestionsJoinFewSpellings(t *testing.T) {
 	author := startNode(t, "acme", nil, node.Options{})
 	for version := range 2 * labels.MaxFollowed {
-		if _, _, err := author.ImportRuns(t.Context(), runsLabelled("spark", fmt.Sprintf("pagerank-1.0.%d", version))); err != nil {
+		if _, _, err := author.Importer().ImportRuns(t.Context(), runsLabelled("spark", fmt.Sprintf("pagerank-1.0.%d", version))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -92,7 +93,7 @@ func TestQuestionsJoinFewSpellings(t *testing.T) {
 		t.Fatal(err)
 	}
 	count := func(is func(*karasuv1.Topic) bool) int {
-		topics, err := reader.Topics(t.Context(), true)
+		topics, err := reader.Topics().List(t.Context(), true)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -63,7 +63,7 @@ func TestStagesFromPeersAlone(t *testing.T) {
 		applications[i].User, applications[i].Queue = "janedoeuser", "customerledger"
 		applications[i].Executors = []model.Executor{{ID: "1", Host: "rackhostname"}}
 	}
-	if _, err := author.ImportExecutions(t.Context(), applications, naming.Hints{}); err != nil {
+	if _, err := author.Importer().ImportExecutions(t.Context(), applications, naming.Hints{}); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the author shares a stage model", func() bool { return len(stageModelsOf(t, author)) == 1 })
@@ -82,14 +82,14 @@ func TestStagesFromPeersAlone(t *testing.T) {
 		return m.GetJobsLog2() == 6 && received(reader) > 1 // 60, rounded to 64
 	})
 
-	predictors, err := reader.StagePredictors(t.Context(), "spark")
+	predictors, err := reader.PeerModels().StagePredictors(t.Context(), "spark")
 	if err != nil || len(predictors) != 1 || predictors[0].Organisation != "acme" {
 		t.Fatalf("predictors %+v, %v", predictors, err)
 	}
-	if none, err := reader.StagePredictors(t.Context(), "flink"); err != nil || len(none) != 0 {
+	if none, err := reader.PeerModels().StagePredictors(t.Context(), "flink"); err != nil || len(none) != 0 {
 		t.Errorf("predictors for another framework: %+v, %v", none, err)
 	}
-	if own, err := author.StagePredictors(t.Context(), "spark"); err != nil || len(own) != 0 {
+	if own, err := author.PeerModels().StagePredictors(t.Context(), "spark"); err != nil || len(own) != 0 {
 		t.Errorf("the author's own model counts as a peer's: %+v, %v", own, err)
 	}
 	var task, end, guess, n float64
@@ -184,10 +184,10 @@ func TestStageModelsPreview(t *testing.T) {
 		c.Workloads = []naming.Rule{stageRule(word)}
 	}, node.Options{})
 	applications := modeltest.Executions(15, word, 1)
-	if _, err := app.ImportExecutions(t.Context(), applications, naming.Hints{}); err != nil {
+	if _, err := app.Importer().ImportExecutions(t.Context(), applications, naming.Hints{}); err != nil {
 		t.Fatal(err)
 	}
-	res, err := app.PreviewShareAs(t.Context(), share.Trial{Stages: true})
+	res, err := app.Publication().Preview(t.Context(), share.Trial{Stages: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +245,7 @@ func TestStageModelsLeftOut(t *testing.T) {
 	app := startNode(t, "acme", nil, node.Options{Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	receive(t, app, commons.StageTopic("aws-ec2", "spark"), karasuv1.RecordKind_RECORD_KIND_STAGE_MODEL, commons.StageKey("stage-trees/9"), &karasuv1.StageModel{Family: "stage-trees/9"})
 	for range 2 {
-		if got, err := app.StagePredictors(t.Context(), "spark"); err != nil || len(got) != 0 {
+		if got, err := app.PeerModels().StagePredictors(t.Context(), "spark"); err != nil || len(got) != 0 {
 			t.Errorf("predictors %+v, %v", got, err)
 		}
 	}

@@ -21,13 +21,13 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 		UptimeSeconds: time.Since(a.started).Seconds(), SharingHeld: a.hold.Active(),
 		Executions: uint32(c.Executions), UnmatchedExecutions: uint32(c.Unmatched), Watched: a.importer.WatchStatus(),
 		AcceleratorsUndecided:  a.sharing.AcceleratorsUndecided(),
-		UnconfirmedRetractions: uint32(len(a.pendingRetractions())),
+		UnconfirmedRetractions: uint32(len(a.publication.PendingRetractions())),
 		UnconfirmedRecords:     uint32(len(a.exchange.Unconfirmed())),
-		LastExchange:           a.lastExchange(), DefaultPortTaken: a.network.PortTaken(),
-		Networks: position.Joined, UnjoinedNetwork: position.Unjoined, FirstExchangeUnfinished: a.firstExchangeUnfinished(),
+		LastExchange:           a.follower.LastExchange(), DefaultPortTaken: a.network.PortTaken(),
+		Networks: position.Joined, UnjoinedNetwork: position.Unjoined, FirstExchangeUnfinished: a.follower.FirstExchangeUnfinished(),
 		IndirectNetworks: position.Indirect, UnfinishedDeparture: a.unfinishedDeparture(), Withdrawn: position.Withdrawn,
 	}
-	out.ArrivingPrograms, out.KeepsUsedPrograms = a.programs.Arriving(), a.config.Network.KeepsUsedOnly()
+	out.ArrivingPrograms, out.KeepsUsedPrograms = a.follower.Programs().Arriving(), a.config.Network.KeepsUsedOnly()
 	again := a.sharing.RetractedAgain()
 	out.RetractedAgainJobs, out.RetractedAgainTopics = again.Jobs, again.Topics
 	if a.options.OnDemand {

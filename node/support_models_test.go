@@ -34,7 +34,7 @@ func kmeansRuns(job string, inputBytes float64, c model.Configuration, seconds f
 func readerOf(t *testing.T, runs []model.Run, records int, sharing func(*config.Home, *config.Config)) *node.App {
 	t.Helper()
 	peer, reader := startNode(t, "acme", sharing, node.Options{}), startNode(t, "globex", nil, node.Options{})
-	if _, _, err := peer.ImportRuns(t.Context(), runs); err != nil {
+	if _, _, err := peer.Importer().ImportRuns(t.Context(), runs); err != nil {
 		t.Fatal(err)
 	}
 	connect(t, reader, peer)
@@ -87,7 +87,7 @@ func TestRuntimeModelsReachTuning(t *testing.T) {
 	}
 	joined := readerOf(t, runs, 1, func(_ *config.Home, c *config.Config) { c.Share.Policy, c.Share.RuntimeModels = share.Models, true })
 	trial := func(app *node.App) uint32 {
-		if _, _, err := app.ImportRuns(t.Context(), kmeansRuns("mine", 100e9, on(16), 600)); err != nil {
+		if _, _, err := app.Importer().ImportRuns(t.Context(), kmeansRuns("mine", 100e9, on(16), 600)); err != nil {
 			t.Fatal(err)
 		}
 		request := &karasuv1.BeginRunRequest{Job: "mine", RunId: "next", Baseline: wire.FromConfiguration(on(16)), TargetSeconds: 750, InputBytes: 100e9}

@@ -97,7 +97,7 @@ func TestTailsOfTheCommons(t *testing.T) {
 	for i := range theirs {
 		theirs[i].Workload.Algorithm = "sort"
 	}
-	if _, _, err := reader.ImportRuns(t.Context(), theirs); err != nil {
+	if _, _, err := reader.Importer().ImportRuns(t.Context(), theirs); err != nil {
 		t.Fatal(err)
 	}
 	to := reader.Network().Addrs()[0].String()
@@ -134,7 +134,7 @@ func TestTailsOfTheCommons(t *testing.T) {
 	if victim, err = start(home); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := victim.ImportRuns(t.Context(), pagerankRuns()); err != nil {
+	if _, _, err := victim.Importer().ImportRuns(t.Context(), pagerankRuns()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the victim has shared its own", func() bool { return received(reader) == 2 })

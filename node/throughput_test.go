@@ -182,7 +182,7 @@ func TestJobsOfOneSizeEachTeachPeers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	res, err := author.PreviewShareAs(t.Context(), share.Trial{Throughput: true})
+	res, err := author.Publication().Preview(t.Context(), share.Trial{Throughput: true})
 	if err != nil || len(res.GetRecords()) != 1 {
 		t.Fatalf("%+v, %v", res, err)
 	}
@@ -197,12 +197,12 @@ func TestTrainingJobsStay(t *testing.T) {
 	author := startNode(t, "acme", nil, node.Options{})
 	train(t, author, 3, trainingJob("nightlyrevenue", "aws-ec2", "t2.2xlarge"), 20)
 	for _, trial := range []share.Trial{{}, {Mode: share.Off, Throughput: true}, {Mode: share.Summaries, Throughput: true}} {
-		res, err := author.PreviewShareAs(t.Context(), trial)
+		res, err := author.Publication().Preview(t.Context(), trial)
 		if err != nil || len(res.GetRecords()) != 0 {
 			t.Errorf("%+v: %d records would leave, %v", trial, len(res.GetRecords()), err)
 		}
 	}
-	res, err := author.PreviewShareAs(t.Context(), share.Trial{Throughput: true})
+	res, err := author.Publication().Preview(t.Context(), share.Trial{Throughput: true})
 	if err != nil || len(res.GetRecords()) != 1 || len(res.GetRecords()[0].GetThroughput().GetJobs()) != 1 {
 		t.Fatalf("%+v, %v", res, err)
 	}
@@ -210,10 +210,10 @@ func TestTrainingJobsStay(t *testing.T) {
 		t.Errorf("%d records are shared, %v", len(all), err)
 	}
 	// A job that the user takes back is none of them, nor in the preview but by name.
-	if _, err := author.Retract(t.Context(), &karasuv1.RetractShareRequest{Job: "nightlyrevenue-1"}); err != nil {
+	if _, err := author.Publication().Retract(t.Context(), &karasuv1.RetractShareRequest{Job: "nightlyrevenue-1"}); err != nil {
 		t.Fatal(err)
 	}
-	res, err = author.PreviewShareAs(t.Context(), share.Trial{Throughput: true})
+	res, err = author.Publication().Preview(t.Context(), share.Trial{Throughput: true})
 	if err != nil || len(res.GetRecords()) != 0 || len(res.GetWithheld()) != 2 || res.GetWithheld()[1].GetJob() != "nightlyrevenue-1" {
 		t.Errorf("%+v, %v", res, err)
 	}

@@ -64,7 +64,7 @@ func (c *mixedCommunity) publish(algorithms ...string) {
 			runs = append(runs, r)
 		}
 	}
-	_, _, err := c.author.ImportRuns(c.t.Context(), runs)
+	_, _, err := c.author.Importer().ImportRuns(c.t.Context(), runs)
 	c.must(err)
 	for _, algorithm := range algorithms {
 		eventually(c.t, "the full member gets "+algorithm, func() bool { return c.full.uses(algorithm) })

@@ -261,7 +261,7 @@ func (w world) open(t testing.TB, change ...func(*advisor.Options)) fixture {
 		var settings config.Config
 		settings.Naming.Automatic = true
 		logs := succeeded(importer.New(config.Home{}, settings, o.Catalog, db, slog.New(slog.DiscardHandler)))
-		succeeded(logs.ImportBatch(t.Context(), w.logs, naming.Hints{}, false))
+		succeeded(logs.ImportBatch(t.Context(), w.logs, naming.Hints{}, importer.Batch{}))
 	}
 	return f
 }

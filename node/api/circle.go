@@ -16,19 +16,17 @@ func Invalid(format string, args ...any) error {
 	return connect.NewError(connect.CodeInvalidArgument, fmt.Errorf(format, args...))
 }
 
-// Circle is what the service asks of the daemon about organisations and what it took
-// back.
+// Circle is what the service asks of the daemon about organisations.
 type Circle interface {
 	Members(ctx context.Context) (*karasuv1.ListMembersResponse, error)
 	ChangeMembers(ctx context.Context, c membership.Change) (*karasuv1.ChangeMembersResponse, error)
 	AnnounceOrganisation(ctx context.Context, envelope []byte) (*karasuv1.AnnounceOrganisationResponse, error)
 	ReloadDelegation(ctx context.Context) (*karasuv1.ReloadDelegationResponse, error)
-	Retract(ctx context.Context, req *karasuv1.RetractShareRequest) (*karasuv1.RetractShareResponse, error)
 }
 
 // ListMembers implements the service.
 func (s *Service) ListMembers(ctx context.Context, _ *connect.Request[karasuv1.ListMembersRequest]) (*connect.Response[karasuv1.ListMembersResponse], error) {
-	return reply(s.Node.Members(ctx))
+	return reply(s.Circle.Members(ctx))
 }
 
 // ChangeMembers implements the service.
@@ -41,7 +39,7 @@ func (s *Service) ChangeMembers(ctx context.Context, req *connect.Request[karasu
 	if _, known := karasuv1.Role_name[int32(m.GetRole())]; !known {
 		return nil, Invalid("unknown role %d", m.GetRole())
 	}
-	return reply(s.Node.ChangeMembers(ctx, membership.Change{
+	return reply(s.Circle.ChangeMembers(ctx, membership.Change{
 		Organisation: id, Remove: m.GetRemove(), Drop: m.GetDrop(), Name: m.GetName(), Role: m.GetRole(),
 	}))
 }
@@ -50,14 +48,14 @@ func (s *Service) ChangeMembers(ctx context.Context, req *connect.Request[karasu
 func (s *Service) AnnounceOrganisation(
 	ctx context.Context, req *connect.Request[karasuv1.AnnounceOrganisationRequest],
 ) (*connect.Response[karasuv1.AnnounceOrganisationResponse], error) {
-	return reply(s.Node.AnnounceOrganisation(ctx, req.Msg.GetRecord()))
+	return reply(s.Circle.AnnounceOrganisation(ctx, req.Msg.GetRecord()))
 }
 
 // ReloadDelegation implements the service.
 func (s *Service) ReloadDelegation(
 	ctx context.Context, _ *connect.Request[karasuv1.ReloadDelegationRequest],
 ) (*connect.Response[karasuv1.ReloadDelegationResponse], error) {
-	return reply(s.Node.ReloadDelegation(ctx))
+	return reply(s.Circle.ReloadDelegation(ctx))
 }
 
 // RetractShare implements the service.
@@ -66,5 +64,5 @@ func (s *Service) RetractShare(ctx context.Context, req *connect.Request[karasuv
 	if m.GetJob() != "" && m.GetTopic() != "" || m.GetUndo() && m.GetJob() == "" && m.GetTopic() == "" {
 		return nil, Invalid("specify either a job or a topic")
 	}
-	return reply(s.Node.Retract(ctx, m))
+	return reply(s.Publication.Retract(ctx, m))
 }

@@ -15,7 +15,7 @@ import (
 func TestRequestsAreTrackedAndStreamsAreNot(t *testing.T) {
 	events := make(chan string, 4)
 	socket := filepath.Join(t.TempDir(), "s")
-	s := api.NewServer(&api.Service{Node: fakeNode{}}, api.Options{
+	s := api.NewServer(&api.Service{Daemon: fakeNode{}, Importer: fakeNode{}}, api.Options{
 		Socket: socket, Logger: slog.New(slog.DiscardHandler),
 		Track: func(procedure, _ string) func() {
 			events <- "begin " + procedure

@@ -66,7 +66,7 @@ func TestObserverIsTold(t *testing.T) {
 	var mu sync.Mutex
 	var told []string
 	dir := t.TempDir()
-	s := api.NewServer(&api.Service{Node: fakeNode{}}, api.Options{
+	s := api.NewServer(&api.Service{Daemon: fakeNode{}, Importer: fakeNode{}}, api.Options{
 		Socket: dir + "/s", Logger: slog.New(slog.DiscardHandler), Observer: func(procedure, code string, took time.Duration) {
 			mu.Lock()
 			defer mu.Unlock()

@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"context"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -11,11 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
-
-// runPager is the optional part of [Node] that lists runs in pages.
-type runPager interface {
-	PageRuns(ctx context.Context, req *karasuv1.ListRunsRequest) (*karasuv1.ListRunsResponse, error)
-}
 
 // pageWorkloads cuts a page from a sorted list. The token is the sort key of the last
 // workload, so it stays valid when workloads are added or deleted.

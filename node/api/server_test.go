@@ -25,7 +25,10 @@ import (
 )
 
 // fakeNode answers with its version and refuses every run.
-type fakeNode struct{ api.Node }
+type fakeNode struct {
+	api.Daemon
+	api.Importer
+}
 
 func (fakeNode) Status(context.Context) (*karasuv1.StatusResponse, error) {
 	return &karasuv1.StatusResponse{Version: "here"}, nil
@@ -48,7 +51,7 @@ func serve(t *testing.T, tcp string) (*api.Server, string) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	socket := filepath.Join(dir, "s.sock")
-	s := api.NewServer(&api.Service{Node: fakeNode{}}, api.Options{Socket: socket, TCP: tcp, Token: token, Logger: slog.New(slog.DiscardHandler)})
+	s := api.NewServer(&api.Service{Daemon: fakeNode{}, Importer: fakeNode{}}, api.Options{Socket: socket, TCP: tcp, Token: token, Logger: slog.New(slog.DiscardHandler)})
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -30,25 +30,34 @@ func handlerOptions(tell Observer) []connect.HandlerOption {
 	}
 }
 
-// Node is what the service asks of the daemon besides advice.
-type Node interface {
+// Daemon is what the service asks of the node as a whole.
+type Daemon interface {
 	Status(ctx context.Context) (*karasuv1.StatusResponse, error)
-	ImportRuns(ctx context.Context, runs []model.Run) (added, unchanged int, err error)
-	// Runs lists the latest runs, oldest first: limit of them where it is above 0.
-	Runs(ctx context.Context, job string, limit int) (*karasuv1.ListRunsResponse, error)
-	// DeleteRuns deletes runs by ID, or all of a job.
-	DeleteRuns(ctx context.Context, ids []string, job string) (runs, searches int, err error)
-	Executions
-	Operations
-	Connectivity
-	Circle
-	// PreviewShareAs takes the zero trial for the policy as it is.
-	PreviewShareAs(ctx context.Context, trial share.Trial) (*karasuv1.PreviewShareResponse, error)
+	Diagnose(ctx context.Context) ([]*karasuv1.Check, error)
+	// Backup calls send with the parts of a file, in order, and last with its checksum.
+	Backup(ctx context.Context, send func(*karasuv1.BackupResponse) error) error
+}
+
+// Runs is what the service asks of the stored runs.
+type Runs interface {
+	List(ctx context.Context, req *karasuv1.ListRunsRequest) (*karasuv1.ListRunsResponse, error)
+	// Get takes an ID or its first digits.
+	Get(ctx context.Context, id string) (model.Run, error)
+	// Delete deletes runs by ID, or all of a job.
+	Delete(ctx context.Context, ids []string, job string) (runs, searches int, err error)
+	Workloads(ctx context.Context) ([]*karasuv1.WorkloadRuns, error)
 }
 
 // Service implements the KarasuService of the schema.
 type Service struct {
-	Node        Node
+	Daemon      Daemon
+	Importer    Importer
+	Runs        Runs
+	Publication Publication
+	Circle      Circle
+	Peers       Peers
+	// Topics lists those of which records are held, and with all also those that others announce.
+	Topics      func(ctx context.Context, all bool) ([]*karasuv1.Topic, error)
 	Advisor     *advisor.Advisor
 	Checkpoints Checkpoints
 	Elastic     *elastic.Service
@@ -66,7 +75,7 @@ func reply[T any](msg *T, err error) (*connect.Response[T], error) {
 
 // Status implements the service.
 func (s *Service) Status(ctx context.Context, _ *connect.Request[karasuv1.StatusRequest]) (*connect.Response[karasuv1.StatusResponse], error) {
-	status, err := s.Node.Status(ctx)
+	status, err := s.Daemon.Status(ctx)
 	if who, ok := ctx.Value(callerKey{}).(caller); ok && status != nil {
 		if !mayListRuns(ctx) { // such a token learns no job's name
 			status.RetractedAgainJobs, status.RetractedAgainTopics = nil, nil
@@ -89,25 +98,22 @@ func (s *Service) ImportRuns(ctx context.Context, req *connect.Request[karasuv1.
 		}
 		runs = append(runs, run)
 	}
-	added, unchanged, err := s.Node.ImportRuns(ctx, runs)
+	added, unchanged, err := s.Importer.ImportRuns(ctx, runs)
 	return reply(&karasuv1.ImportRunsResponse{Imported: uint32(added), Unchanged: uint32(unchanged)}, err)
 }
 
 // ListRuns implements the service.
 func (s *Service) ListRuns(ctx context.Context, req *connect.Request[karasuv1.ListRunsRequest]) (*connect.Response[karasuv1.ListRunsResponse], error) {
 	if req.Msg.GetId() != "" {
-		run, err := s.Node.Run(ctx, req.Msg.GetId())
+		run, err := s.Runs.Get(ctx, req.Msg.GetId())
 		return reply(&karasuv1.ListRunsResponse{Runs: []*karasuv1.Run{wire.FromRun(run)}, Total: 1}, err)
 	}
-	if pager, ok := s.Node.(runPager); ok {
-		return reply(pager.PageRuns(ctx, req.Msg))
-	}
-	return reply(s.Node.Runs(ctx, req.Msg.GetJob(), int(req.Msg.GetLimit())))
+	return reply(s.Runs.List(ctx, req.Msg))
 }
 
 // DeleteRuns implements the service.
 func (s *Service) DeleteRuns(ctx context.Context, req *connect.Request[karasuv1.DeleteRunsRequest]) (*connect.Response[karasuv1.DeleteRunsResponse], error) {
-	runs, searches, err := s.Node.DeleteRuns(ctx, req.Msg.GetIds(), req.Msg.GetJob())
+	runs, searches, err := s.Runs.Delete(ctx, req.Msg.GetIds(), req.Msg.GetJob())
 	return reply(&karasuv1.DeleteRunsResponse{Deleted: uint32(runs), Searches: uint32(searches)}, err)
 }
 
@@ -171,7 +177,7 @@ func (s *Service) Recommend(ctx context.Context, req *connect.Request[karasuv1.R
 
 // PreviewShare implements the service.
 func (s *Service) PreviewShare(ctx context.Context, req *connect.Request[karasuv1.PreviewShareRequest]) (*connect.Response[karasuv1.PreviewShareResponse], error) {
-	return reply(s.Node.PreviewShareAs(ctx, share.Trial{
+	return reply(s.Publication.Preview(ctx, share.Trial{
 		Mode: share.Mode(req.Msg.GetPolicy()), Runtimes: req.Msg.GetRuntimeModels(), Stages: req.Msg.GetStageModels(), Throughput: req.Msg.GetThroughput(),
 		Bellamy: req.Msg.GetBellamyWeights(), TrainingSpeeds: req.Msg.GetTrainingSpeeds(), Accelerators: req.Msg.GetAccelerators(), Epsilon: req.Msg.GetEpsilon(),
 		AllMethods: req.Msg.GetAllMethods(), Lasting: req.Msg.GetLasting(), ModelSpreads: req.Msg.GetModelSpreads(), GPUModels: req.Msg.GetGpuModels(),

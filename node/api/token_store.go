@@ -151,3 +151,8 @@ func (s *TokenStore) save(tokens []token) error {
 	s.tokens = tokens
 	return nil
 }
+
+// IsUserToken reports whether a token is that of a site's user.
+func IsUserToken(t *karasuv1.ApiToken) bool {
+	return slices.Contains(t.GetScopes(), string(ScopeUser))
+}

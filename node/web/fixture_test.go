@@ -106,7 +106,7 @@ func daily(job string, firstDay, days int, seconds float64) []model.Run {
 
 func (d *daemon) store(t testing.TB, runs []model.Run) {
 	t.Helper()
-	_, _, err := d.ImportRuns(t.Context(), runs)
+	_, _, err := d.Importer().ImportRuns(t.Context(), runs)
 	must(t, err)
 }
 

@@ -111,7 +111,7 @@ func ProgramNames(rule labels.Rule, stored []commons.TopicCount) func(labels.Lab
 
 // ListPrograms counts the stored evidence of each program. It reads no record from disk.
 func (t Topics) ListPrograms(ctx context.Context, req *connect.Request[karasuv1.ListProgramsRequest]) (*connect.Response[karasuv1.ListProgramsResponse], error) {
-	t.AwaitRecords(ctx)
+	t.Follower.AwaitRecords(ctx)
 	words := strings.Fields(strings.ToLower(req.Msg.GetFilter()))
 	filter, self := strings.Join(words, "-"), t.Signer.Writer().Organisation
 	out, organisations := &karasuv1.ListProgramsResponse{}, make(map[peer.ID]bool)

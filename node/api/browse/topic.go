@@ -16,7 +16,9 @@ import (
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/interest"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
@@ -27,14 +29,14 @@ const maxContributors, maxCurves, maxCurvePoints, maxMachineTypes, maxFailures, 
 
 // Topics implements DescribeTopic of CommonsService, and ProgramService.
 type Topics struct {
-	Commons *commons.DB
-	Signer  *commons.Signer
-	Advisor *advisor.Advisor
-	Labels  labels.Rule
-	// AwaitRecords waits briefly for records that are still arriving. It must not be nil.
-	AwaitRecords func(context.Context)
-	// Fetch, if set, gets the records of some topics that the node may not store.
-	Fetch func(ctx context.Context, match func(model.Topic) bool)
+	Commons  *commons.DB
+	Signer   *commons.Signer
+	Advisor  *advisor.Advisor
+	Labels   labels.Rule
+	Exchange *exchange.Exchange
+	Follower *interest.Follower
+	// ModeFor returns the share policy of a topic.
+	ModeFor func(model.Topic) share.Mode
 }
 
 // contribution is what one organisation has published in some topics.
@@ -54,10 +56,8 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 	if err != nil {
 		return nil, api.Invalid("give a topic such as aws-emr/spark/kmeans, a program such as spark/kmeans, or an algorithm such as kmeans: %v", err)
 	}
-	if t.Fetch != nil {
-		t.Fetch(ctx, t.matcher(pattern))
-	}
-	t.AwaitRecords(ctx)
+	t.Follower.FetchUnused(ctx, t.matcher(pattern))
+	t.Follower.AwaitRecords(ctx)
 	records := t.evidence(t.matcher(pattern))
 	contributions, err := t.read(ctx, records)
 	if err != nil {

@@ -4,6 +4,7 @@ package watchdog
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -74,4 +75,11 @@ func Begin(ctx context.Context, kind, job string) (end func()) {
 func Do(ctx context.Context, kind string, pass func(context.Context) error) error {
 	defer Begin(ctx, kind, "")()
 	return pass(ctx)
+}
+
+// Complain logs the error of some background work, unless that was told to end.
+func Complain(ctx context.Context, logger *slog.Logger, work string, err error) {
+	if err != nil && ctx.Err() == nil {
+		logger.ErrorContext(ctx, "background work failed", "work", work, "error", err)
+	}
 }

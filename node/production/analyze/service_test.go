@@ -92,7 +92,7 @@ func compareWithStore(t *testing.T, dir string) {
 		logs++
 		e, err := l.Read(t.Context(), spark.Options{})
 		must(t, err)
-		_, err = im.ImportBatch(t.Context(), []model.Execution{*e}, naming.Hints{}, logs > 1)
+		_, err = im.ImportBatch(t.Context(), []model.Execution{*e}, naming.Hints{}, importer.Batch{Continued: logs > 1})
 		must(t, err)
 	}
 	s, skipped, err := ReadLogs(t.Context(), []string{dir}, LogOptions{})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/modeltest"
-	"github.com/karasu-project/karasu/node/base/importid"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -46,7 +45,7 @@ func (h namingHome) must(err error) {
 
 func (h namingHome) request(continued bool, logs ...model.Execution) {
 	h.Helper()
-	_, err := h.im.ImportBatch(importid.With(h.Context(), h.id), logs, naming.Hints{MachineType: "exec-4c-16g"}, continued)
+	_, err := h.im.ImportBatch(h.Context(), logs, naming.Hints{MachineType: "exec-4c-16g"}, Batch{ImportID: h.id, Continued: continued})
 	h.must(err)
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/importid"
 	"github.com/karasu-project/karasu/node/base/watchdog"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -152,13 +151,21 @@ func (im *Importer) readRules() (*naming.Rules, error) {
 // order given. Each is stored whole or not at all; those before one that cannot be
 // stored stay.
 func (im *Importer) ImportExecutions(ctx context.Context, executions []model.Execution, h naming.Hints) ([]*karasuv1.ImportedExecution, error) {
-	out, err := im.ImportBatch(ctx, executions, h, false)
+	out, err := im.ImportBatch(ctx, executions, h, Batch{})
 	return out.GetExecutions(), err
 }
 
+// Batch places a request within an import of logs.
+type Batch struct {
+	// ImportID identifies the import, and may be empty.
+	ImportID string
+	// Continued is false for the first request.
+	Continued bool
+}
+
 // ImportBatch is ImportExecutions for one request of an import, and also returns the earlier
-// executions that it moved. continued is false for the first request. The context may identify the import.
-func (im *Importer) ImportBatch(ctx context.Context, executions []model.Execution, h naming.Hints, continued bool) (_ *karasuv1.ImportExecutionsResponse, err error) {
+// executions that it moved.
+func (im *Importer) ImportBatch(ctx context.Context, executions []model.Execution, h naming.Hints, batch Batch) (_ *karasuv1.ImportExecutionsResponse, err error) {
 	if len(executions) > MaxExecutions {
 		return nil, &model.FieldError{Field: "executions", Problem: fmt.Sprintf("exceed the limit of %d per request: %d", MaxExecutions, len(executions))}
 	}
@@ -183,7 +190,7 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 		}
 	}()
 	out := &karasuv1.ImportExecutionsResponse{}
-	moved, err := im.regroup(ctx, executions, h, f.imports.enter(importid.From(ctx), continued))
+	moved, err := im.regroup(ctx, executions, h, f.imports.enter(batch.ImportID, batch.Continued))
 	if err == nil && len(moved) > 0 {
 		out.Moved, err = im.move(context.WithoutCancel(ctx), moved)
 	}

@@ -72,7 +72,7 @@ func failedExecution(start time.Time) model.Execution {
 // adviseCheckpoint stores the failed run in a member that serves its API, and asks how to shorten a retry.
 func (m *member) adviseCheckpoint(ctx context.Context) (*Checkpoint, error) {
 	e := failedExecution(time.Now().Add(-24 * time.Hour).Truncate(time.Second))
-	if _, err := m.app.ImportExecutions(ctx, []model.Execution{e}, naming.Hints{}); err != nil {
+	if _, err := m.app.Importer().ImportExecutions(ctx, []model.Execution{e}, naming.Hints{}); err != nil {
 		return nil, fmt.Errorf("import the failed run: %w", err)
 	}
 	daemon := client.Service(client.Unix(m.socket, client.Options{}), karasuv1connect.NewKarasuServiceClient)

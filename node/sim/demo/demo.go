@@ -284,7 +284,7 @@ func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) 
 	const batch = 1000
 	for len(runs) > 0 {
 		n := min(batch, len(runs))
-		if _, _, err := app.ImportRuns(ctx, runs[:n]); err != nil {
+		if _, _, err := app.Importer().ImportRuns(ctx, runs[:n]); err != nil {
 			return nil, errors.Join(fmt.Errorf("import into %s: %w", name, err), m.stop(ctx))
 		}
 		runs = runs[n:]
@@ -337,7 +337,7 @@ func settle(ctx context.Context, members []*member) error {
 
 func allPublished(ctx context.Context, members []*member) (bool, error) {
 	for _, m := range members {
-		preview, err := m.app.PreviewShare(ctx)
+		preview, err := m.app.Publication().Preview(ctx, share.Trial{})
 		if err != nil {
 			return false, err
 		}

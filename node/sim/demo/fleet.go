@@ -76,9 +76,9 @@ func (m *member) runDaily(ctx context.Context, tuner karasuv1connect.TuneService
 		case j.deadline > 0 && day >= changeDay:
 			err = runTuned(ctx, tuner, &karasuv1.BeginRunRequest{Job: j.name, RunId: fmt.Sprint(j.name, "-", day), InputBytes: w.InputBytes, TargetSeconds: j.deadline.Seconds()}, run)
 		case j.grew && day < 7:
-			_, _, err = m.app.ImportRuns(ctx, []model.Run{run(j.nodes * 2 / 3)})
+			_, _, err = m.app.Importer().ImportRuns(ctx, []model.Run{run(j.nodes * 2 / 3)})
 		default:
-			_, _, err = m.app.ImportRuns(ctx, []model.Run{run(j.nodes)})
+			_, _, err = m.app.Importer().ImportRuns(ctx, []model.Run{run(j.nodes)})
 		}
 		if err != nil {
 			return err

@@ -200,7 +200,7 @@ func (m *member) addInfluence(ctx context.Context, s *Search, settings *karasuv1
 
 // describe says what the member gave and got.
 func (m *member) describe(ctx context.Context) (*Organisation, error) {
-	preview, err := m.app.PreviewShare(ctx)
+	preview, err := m.app.Publication().Preview(ctx, share.Trial{})
 	if err != nil {
 		return nil, err
 	}

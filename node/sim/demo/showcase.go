@@ -60,7 +60,7 @@ func Showcase(ctx context.Context, o Options, visit func([]Daemon) error) (err e
 		err = errors.Join(newcomer.runFleet(ctx, daemons[0].Conn), newcomer.startTraining(ctx))
 	} else {
 		for _, g := range plan.searches {
-			_, _, failure := newcomer.app.ImportRuns(ctx, g.Runs[len(g.Runs)/2:][:1])
+			_, _, failure := newcomer.app.Importer().ImportRuns(ctx, g.Runs[len(g.Runs)/2:][:1])
 			err = errors.Join(err, failure)
 		}
 	}

@@ -139,7 +139,7 @@ func training(ctx context.Context, dir string, teachers []*member) (_ *Training,
 
 // compareTraining is [training] for a newcomer that has already joined.
 func (m *member) compareTraining(ctx context.Context, teachers []*member) (*Training, error) {
-	known, err := m.app.TrainingKnowledge(ctx, trainingJob(Newcomer))
+	known, err := m.app.PeerModels().Knowledge(ctx, trainingJob(Newcomer))
 	if err != nil {
 		return nil, err
 	}

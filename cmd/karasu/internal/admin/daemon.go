@@ -18,6 +18,7 @@ import (
 	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
+	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/node/web"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -146,7 +147,7 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h config.Home, cfg *config.Config, li
 		})
 	}
 	switch {
-	case errors.As(err, new(*node.HeldError)):
+	case errors.As(err, new(*lease.HeldError)):
 		return err
 	case errors.Is(err, private.ErrInUse):
 		return fmt.Errorf("%w; is a daemon already running in this home?", err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
-	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
@@ -62,8 +62,8 @@ func (c FsckCmd) Run(a *cmdutil.App) error {
 	if _, err := (ondemand.Home{Home: h}).Stop(a.Ctx); err != nil {
 		return err
 	}
-	err = node.CheckOtherHosts(a.Ctx, h)
-	if held, ok := errors.AsType[*node.HeldError](err); ok {
+	err = lease.Check(a.Ctx, h.DataDir)
+	if held, ok := errors.AsType[*lease.HeldError](err); ok {
 		return c.inUse(a, "private", h.PrivateDir(), fmt.Sprintf("a daemon on the host %q is using this home", report.Clean(held.Host)))
 	}
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // startNode runs a daemon in this process.
@@ -78,7 +79,7 @@ func TestAnInterruptedCorrectionKeepsEveryRunOnce(t *testing.T) {
 			t.Fatal(stderr)
 		}
 		code, _ := replaceWith(t, serve(t, &dying{proxy, requests}), job, rows, 200)
-		stored, err := app.Runs(t.Context(), job, 0)
+		stored, err := app.Runs().List(t.Context(), &karasuv1.ListRunsRequest{Job: job})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -73,7 +73,7 @@ func previewWeights(ctx context.Context, d *daemon, index int) (envelopes [][]by
 	if err != nil {
 		return nil, err
 	}
-	preview, err := d.PreviewShareAs(ctx, share.Trial{Mode: share.Models})
+	preview, err := d.Publication().Preview(ctx, share.Trial{Mode: share.Models})
 	if err != nil {
 		return nil, err
 	}

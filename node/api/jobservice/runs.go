@@ -1,11 +1,15 @@
-package node
+package jobservice
 
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,55 +17,59 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
+// Runs lists, deletes and prunes the stored runs.
+type Runs struct {
+	DB      *private.DB
+	Advisor *advisor.Advisor
+	Sharing *sharing.Service
+	// MaxAge is retention.max_age, or 0 if runs are kept for ever.
+	MaxAge time.Duration
+	Logger *slog.Logger
+}
+
 // maxKnownJobs bounds the jobs that are named where one was asked for in vain.
 const maxKnownJobs = 20
 
-// Runs lists stored runs, oldest first: the latest limit ones where it is above 0.
-// An empty job lists all; of a job without runs the answer names others.
-func (a *App) Runs(ctx context.Context, job string, limit int) (*karasuv1.ListRunsResponse, error) {
-	return a.listRuns(ctx, private.Filter{Job: job, Latest: limit}, "", 0)
-}
-
-// PageRuns returns one page of [App.Runs].
-func (a *App) PageRuns(ctx context.Context, req *karasuv1.ListRunsRequest) (*karasuv1.ListRunsResponse, error) {
-	page, err := a.listRuns(ctx, private.Filter{Job: req.GetJob(), Latest: int(req.GetLimit())}, req.GetPageToken(), int(req.GetPageSize()))
+// List returns one page of the stored runs, oldest first. For a job without runs, the answer names other jobs.
+func (s *Runs) List(ctx context.Context, req *karasuv1.ListRunsRequest) (*karasuv1.ListRunsResponse, error) {
+	page, err := s.listRuns(ctx, private.Filter{Job: req.GetJob(), Latest: int(req.GetLimit())}, req.GetPageToken(), int(req.GetPageSize()))
 	if err != nil || !req.GetCurrent() {
 		return page, err
 	}
-	j, err := jobs.LoaderOf(a.advisor.Runs).Open(ctx, req.GetJob())
+	j, err := jobs.LoaderOf(s.Advisor.Runs).Open(ctx, req.GetJob())
 	if len(j.Runs) > 0 && page.GetTotal() > 0 {
 		page.Runs, page.NextPageToken = []*karasuv1.Run{wire.FromRun(j.LatestRun())}, ""
 	}
 	return page, err
 }
 
-func (a *App) listRuns(ctx context.Context, f private.Filter, token string, size int) (*karasuv1.ListRunsResponse, error) {
+func (s *Runs) listRuns(ctx context.Context, f private.Filter, token string, size int) (*karasuv1.ListRunsResponse, error) {
 	f.JobPrefix = users.From(ctx).Prefix()
-	page, err := a.private.PageRuns(ctx, f, token, size)
+	page, err := s.DB.PageRuns(ctx, f, token, size)
 	if err != nil {
 		return nil, err
 	}
 	out := &karasuv1.ListRunsResponse{Total: uint32(page.Total), NextPageToken: page.Next}
-	verdicts, err := a.advisor.WhyIgnored(ctx, page.Runs)
+	verdicts, err := s.Advisor.WhyIgnored(ctx, page.Runs)
 	if err != nil {
 		return nil, err
 	}
-	for i, r := range page.Runs {
-		out.Runs = append(out.Runs, wire.FromRun(r))
+	for i, run := range page.Runs {
+		out.Runs = append(out.Runs, wire.FromRun(run))
 		out.Runs[i].Ignored = string(verdicts[i])
 	}
-	if err := a.addJobState(ctx, page.Runs, out.GetRuns()); err != nil {
+	if err := s.addJobState(ctx, page.Runs, out.GetRuns()); err != nil {
 		return nil, err
 	}
 	if f.Job != "" && page.Total == 0 {
-		out.KnownJobs, err = a.jobs(ctx)
+		out.KnownJobs, err = s.jobNames(ctx)
 	}
 	return out, err
 }
 
 // addJobState adds to the messages of some runs what an export needs of their jobs.
-func (a *App) addJobState(ctx context.Context, runs []model.Run, messages []*karasuv1.Run) error {
-	isRetracted, err := a.sharing.Retractions(ctx)
+func (s *Runs) addJobState(ctx context.Context, runs []model.Run, messages []*karasuv1.Run) error {
+	isRetracted, err := s.Sharing.Retractions(ctx)
 	if err != nil {
 		return err
 	}
@@ -71,11 +79,11 @@ func (a *App) addJobState(ctx context.Context, runs []model.Run, messages []*kar
 		if isRetracted(runs[i].Workload) {
 			messages[i].Retracted = new(true)
 		}
-		if len(a.private.JobRecord(name).GetVersions()) == 0 {
+		if len(s.DB.JobRecord(name).GetVersions()) == 0 {
 			continue
 		}
 		if laterVersions[name] == nil {
-			j, err := jobs.LoaderOf(a.advisor.Runs).Open(ctx, name)
+			j, err := jobs.LoaderOf(s.Advisor.Runs).Open(ctx, name)
 			if err != nil {
 				return err
 			}
@@ -92,9 +100,9 @@ func (a *App) addJobState(ctx context.Context, runs []model.Run, messages []*kar
 	return nil
 }
 
-// jobs names jobs that have runs, at most [maxKnownJobs].
-func (a *App) jobs(ctx context.Context) ([]string, error) {
-	jobs, err := a.private.Jobs(ctx)
+// jobNames names jobs that have runs, at most [maxKnownJobs].
+func (s *Runs) jobNames(ctx context.Context) ([]string, error) {
+	jobs, err := s.DB.Jobs(ctx)
 	var names []string
 	for _, j := range jobs {
 		if len(names) < maxKnownJobs && users.From(ctx).Owns(j.Name) {
@@ -104,10 +112,10 @@ func (a *App) jobs(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// DeleteRuns deletes runs by ID, or all of a job, also from the searches that hold
+// Delete deletes runs by ID, or all of a job, also from the searches that hold
 // them. It says how many runs and how many searches that were. IDs are deleted all or
 // none; a job's runs go in batches, and those that are gone stay gone on an error.
-func (a *App) DeleteRuns(ctx context.Context, ids []string, job string) (runs, searches int, err error) {
+func (s *Runs) Delete(ctx context.Context, ids []string, job string) (runs, searches int, err error) {
 	job = model.NormalizeName(job) // a blank name would select all runs
 	switch {
 	case job == "" && len(ids) == 0:
@@ -115,25 +123,25 @@ func (a *App) DeleteRuns(ctx context.Context, ids []string, job string) (runs, s
 	case job != "" && len(ids) > 0:
 		return 0, 0, &model.FieldError{Field: "runs", Problem: "are selected both by IDs and by a job; give one or the other"}
 	case job == "":
-		return a.advisor.DeleteRuns(ctx, ids)
+		return s.Advisor.DeleteRuns(ctx, ids)
 	}
-	if err := a.sharing.BeforeDeletingJob(ctx, job); err != nil {
+	if err := s.Sharing.BeforeDeletingJob(ctx, job); err != nil {
 		return 0, 0, err
 	}
 	for {
-		stored, err := a.private.Runs(ctx, private.Filter{Job: job})
+		stored, err := s.DB.Runs(ctx, private.Filter{Job: job})
 		if err != nil {
 			return runs, searches, err
 		}
 		if len(stored) == 0 {
-			return runs, searches, a.advisor.ForgetTrials(ctx, job)
+			return runs, searches, s.Advisor.ForgetTrials(ctx, job)
 		}
 		for batch := range slices.Chunk(stored, private.MaxBatch) {
 			ids = ids[:0]
-			for _, r := range batch {
-				ids = append(ids, r.ID())
+			for _, run := range batch {
+				ids = append(ids, run.ID())
 			}
-			n, m, err := a.advisor.DeleteRuns(ctx, ids)
+			n, m, err := s.Advisor.DeleteRuns(ctx, ids)
 			runs, searches = runs+n, max(searches, m)
 			if errors.Is(err, private.ErrNoRun) {
 				break // some went meanwhile: look again
@@ -145,14 +153,14 @@ func (a *App) DeleteRuns(ctx context.Context, ids []string, job string) (runs, s
 	}
 }
 
-// Run returns a run by its ID or the first digits of it.
-func (a *App) Run(ctx context.Context, id string) (model.Run, error) {
-	return a.private.GetRun(ctx, id)
+// Get returns a run by its ID or the first digits of it.
+func (s *Runs) Get(ctx context.Context, id string) (model.Run, error) {
+	return s.DB.GetRun(ctx, id)
 }
 
 // Workloads counts runs by workload.
-func (a *App) Workloads(ctx context.Context) ([]*karasuv1.WorkloadRuns, error) {
-	counts, err := a.private.SelectWorkloads(ctx, private.Filter{JobPrefix: users.From(ctx).Prefix()})
+func (s *Runs) Workloads(ctx context.Context) ([]*karasuv1.WorkloadRuns, error) {
+	counts, err := s.DB.SelectWorkloads(ctx, private.Filter{JobPrefix: users.From(ctx).Prefix()})
 	if err != nil {
 		return nil, err
 	}

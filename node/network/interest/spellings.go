@@ -1,4 +1,4 @@
-package node
+package interest
 
 import (
 	"cmp"
@@ -7,18 +7,19 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/base/watchdog"
 	"github.com/karasu-project/karasu/node/network/exchange"
 )
 
 // joinSpellings joins the announced topics that differ from a topic only in the spelling of its program,
 // so that their new records arrive by gossip too.
-func (a *App) joinSpellings(ctx context.Context, t model.Topic) {
-	for _, other := range spellingsToJoin(a.labels, t, a.exchange.Known(), a.exchange.Topics()) {
-		allowed, err := a.sharing.MayJoin(ctx, other)
+func (f *Follower) joinSpellings(ctx context.Context, t model.Topic) {
+	for _, other := range spellingsToJoin(f.Labels, t, f.Exchange.Known(), f.Exchange.Topics()) {
+		allowed, err := f.MayJoin(ctx, other)
 		if allowed {
-			err = a.joinForGossip(other)
+			err = f.joinForGossip(other)
 		}
-		a.complain(ctx, "join topic", err)
+		watchdog.Complain(ctx, f.Logger, "join topic", err)
 	}
 }
 

@@ -1,9 +1,11 @@
-package node
+package health
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/karasu-project/karasu/node/base/watchdog"
 )
 
 func TestSyncWatch(t *testing.T) {
@@ -32,24 +34,20 @@ func TestSyncWatch(t *testing.T) {
 	}
 }
 
-func TestAStuckTaskShowsInTheHealthChecksAndTheDoctor(t *testing.T) {
+func TestAStuckTaskShowsInTheHealthChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := &App{}
-		end := a.watchdog.Begin("Recommend", "payroll")
-		time.Sleep(taskPatience - time.Minute)
-		if c := progress(&a.watchdog, taskPatience); !c.OK {
+		var w watchdog.Watchdog
+		end := w.Begin("Recommend", "payroll")
+		time.Sleep(TaskPatience - time.Minute)
+		if c := progress(&w, TaskPatience); !c.OK {
 			t.Errorf("a slow task fails the check: %+v", c)
 		}
 		time.Sleep(2 * time.Minute)
-		if c := progress(&a.watchdog, taskPatience); c.Problem != "Recommend has run for 6m0s; see karasu doctor" {
+		if c := progress(&w, TaskPatience); c.Problem != "Recommend has run for 6m0s; see karasu doctor" {
 			t.Errorf("the health check reports %+v", c)
 		}
-		checks, err := a.Diagnose(t.Context())
-		if err != nil || checks[0].GetFinding() != `still running: Recommend (job "payroll") for 6m0s` {
-			t.Errorf("the doctor reports %v, %v", checks, err)
-		}
 		end()
-		if c := progress(&a.watchdog, taskPatience); !c.OK {
+		if c := progress(&w, TaskPatience); !c.OK {
 			t.Errorf("a task that has ended fails the check: %+v", c)
 		}
 	})

@@ -1,4 +1,4 @@
-package node
+package publication
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 )
 
 // Audit lists what has left, record by record.
-func (a *App) Audit(_ context.Context, req *karasuv1.ListAuditRequest) (*karasuv1.ListAuditResponse, error) {
-	entries, begins, unreadable, err := a.audit.Entries(time.UnixMilli(req.GetSinceUnixMillis()))
+func (s *Service) Audit(_ context.Context, req *karasuv1.ListAuditRequest) (*karasuv1.ListAuditResponse, error) {
+	entries, begins, unreadable, err := s.AuditLog.Entries(time.UnixMilli(req.GetSinceUnixMillis()))
 	if err != nil {
 		return nil, err
 	}
@@ -25,20 +25,20 @@ func (a *App) Audit(_ context.Context, req *karasuv1.ListAuditRequest) (*karasuv
 	for _, e := range entries {
 		out.Entries = append(out.Entries, e.Wire())
 	}
-	out.Organisations = a.namesOfRecipients(out.GetEntries())
+	out.Organisations = s.namesOfRecipients(out.GetEntries())
 	return out, nil
 }
 
 // namesOfRecipients returns the names in the recipients' own records, by peer id.
-func (a *App) namesOfRecipients(entries []*karasuv1.AuditEntry) map[string]string {
-	names, authors := map[string]string{}, a.commons.Authors()
+func (s *Service) namesOfRecipients(entries []*karasuv1.AuditEntry) map[string]string {
+	names, authors := map[string]string{}, s.Commons.Authors()
 	for _, e := range entries {
 		for _, recipient := range e.GetPeers() {
 			id, err := peer.Decode(recipient)
 			if err != nil { // a file
 				continue
 			}
-			if name := authors[a.circle.OrganisationOf(id)].Organisation; name != "" {
+			if name := authors[s.Circle.OrganisationOf(id)].Organisation; name != "" {
 				names[recipient] = name
 			}
 		}
