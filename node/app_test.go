@@ -173,7 +173,7 @@ func TestAuthorsViaOthers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		known, err := near.Peers().List().List(t.Context())
+		known, err := near.Peers().List(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

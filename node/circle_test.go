@@ -80,7 +80,7 @@ func TestCircle(t *testing.T) {
 	// The stranger may dial the founding admin, who hangs up.
 	_ = dial(t, fresh, admin)
 	eventually(t, "the stranger is kept out", func() bool {
-		peers, err := admin.Peers().List().List(t.Context())
+		peers, err := admin.Peers().List(t.Context())
 		return err == nil && !linked(admin, fresh) && slices.ContainsFunc(peers, func(p *karasuv1.Peer) bool {
 			return p.GetPeerId() == freshID.String() && p.GetTurnedAway() > 0
 		})
