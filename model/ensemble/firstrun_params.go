@@ -7,7 +7,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// FirstRunParams is the prior of [ForecastFirstRun]. KneeVCPUs and CliffGiB describe a job with 100 GB of
+// FirstRunParams is the prior of [Pool.Forecast]. KneeVCPUs and CliffGiB describe a job with 100 GB of
 // input, and are scaled for other input sizes.
 type FirstRunParams struct {
 	// KneeVCPUs is the knee of the median job. The knee is the number of vCPUs at which half of a job's
