@@ -37,14 +37,10 @@ func checkComparisonStaysPublished(t *testing.T, machineTypes string) {
 // TestReleasedDumpIsCorrectedByModel imports a dump again whose A100s and V100s were stored as cores.
 func TestReleasedDumpIsCorrectedByModel(t *testing.T) {
 	withRelease(t, "0.14.0", func(_ *testing.T, _ release, o *organisation) {
-		const dump = "JobID|JobName|Partition|State|Start|Elapsed|NNodes|NCPUS|AllocTRES\n" +
-			"1|train|accel|COMPLETED|2026-03-01T10:00:00|02:00:00|1|8|cpu=8,gres/gpu:a100=1,gres/gpu=1,node=1\n" +
-			"2|train|accel|COMPLETED|2026-03-02T10:00:00|01:05:00|1|16|cpu=16,gres/gpu:a100=2,gres/gpu=2,node=1\n" +
-			"3|train|accel|COMPLETED|2026-03-03T10:00:00|04:30:00|1|8|cpu=8,gres/gpu:v100=1,gres/gpu=1,node=1\n"
 		o.start()
-		o.importTable(dump)
+		o.importTable(gpuDump)
 		o.upgrade()
-		o.importTable(dump)
+		o.importTable(gpuDump)
 		person{organisation: o}.types("recommend --job train", "", 0, "Use 1xa100 to save about 2.5 GPU hours", "Based on 3 own runs")
 	})
 }

@@ -137,6 +137,9 @@ func (o *organisation) answer(query string) (v any) {
 	return v
 }
 
+// computationTime is the key of a value that no two answers share.
+const computationTime = "milliseconds"
+
 // covers reports where got lacks a key of want, has another JSON type or, with values,
 // another value. New keys are allowed.
 func covers(t *testing.T, path string, want, got any, values bool) {
@@ -148,7 +151,7 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	switch w := want.(type) {
 	case map[string]any:
 		for key, v := range w {
-			covers(t, path+"."+key, v, got.(map[string]any)[key], values)
+			covers(t, path+"."+key, v, got.(map[string]any)[key], values && key != computationTime)
 		}
 	case []any:
 		g := got.([]any)
@@ -167,18 +170,21 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 
 func TestReleasedHomeAndBackup(t *testing.T) { withReleases(t, releases, testHomeAndBackup) }
 
-func testHomeAndBackup(t *testing.T, r release, o *organisation) {
-	o.start()
+// sortLabels are those of [organisation.importSweep].
+const sortLabels = " --infrastructure aws-ec2 --framework spark --algorithm sort"
+
+// useFirstFeatures gives an empty home what every release can store: a published, a deleted and a retracted job,
+// a log, a search and a training job.
+func (o *organisation) useFirstFeatures() {
 	for i, job := range []string{"kept", "deleted", "retracted"} {
 		o.importSweep(job, "m5.xlarge", 4000+500*float64(i))
 	}
 	o.eventually("three jobs are published", func() bool { return o.status().OwnRecords == 6 })
-	const topic = " --infrastructure aws-ec2 --framework spark --algorithm sort"
 	for _, command := range []string{
-		"import spark " + modeltest.Data(t, "spark-events/databricks-shell.zstd"), // unnamed or unapproved, so never published
+		"import spark " + modeltest.Data(o.t, "spark-events/databricks-shell.zstd"), // unnamed or unapproved, so never published
 		"runs delete --job deleted --yes",
 		"share retract --job retracted",
-		"search start --job searched --target 20m --machine-types m5.xlarge" + topic,
+		"search start --job searched --target 20m --machine-types m5.xlarge" + sortLabels,
 		"search report --job searched --config 4xm5.xlarge --runtime 700",
 		"elastic plan --job cnn --start --infrastructure aws-ec2 --framework tensorflow --algorithm cnn --mode async",
 		"elastic plan --job cnn --max-workers 2",
@@ -186,15 +192,20 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 		o.must(strings.Fields(command)...)
 	}
 	o.eventually("two jobs are retracted", func() bool { return o.status().OwnRecords == 2 })
+}
+
+func testHomeAndBackup(t *testing.T, r release, o *organisation) {
+	o.start()
+	o.useFirstFeatures()
 
 	// Stored data keeps its values; computed answers keep their keys.
 	queries := map[string]bool{
 		"runs list": true, "jobs list": true, "search list": true,
 		"status": false, "topics": false, "share preview": false, "doctor": false,
 		"search status --job searched": false, "elastic status cnn": false,
-		"catalog list --infrastructure aws-ec2":                               false,
-		"recommend --job kept --target 20m --machine-types m5.xlarge" + topic: false,
-		"predict --job kept --machine-type m5.xlarge --nodes 10":              false,
+		"catalog list --infrastructure aws-ec2":                                    false,
+		"recommend --job kept --target 20m --machine-types m5.xlarge" + sortLabels: false,
+		"predict --job kept --machine-type m5.xlarge --nodes 10":                   false,
 	}
 	if r.version != "0.1.0" {
 		maps.Copy(queries, map[string]bool{"share retract": true, "analyze": false, "analyze --job kept": false})
@@ -227,16 +238,17 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 		home.must("fsck")
 	}
 
-	// The release can take over again: from the automatic backup if the home was migrated.
-	automatic := filepath.Join(o.home, "before-migration.tar.gz")
-	o.program = released
-	if _, err := os.Stat(automatic); err == nil {
-		o = newHome(t, "downgraded")
-		o.program = released
-		o.must("restore", automatic)
-	}
-	o.start()
-	covers(t, "downgraded", want["runs list"], o.answer("runs list"), true)
+	covers(t, "rolled back", want["runs list"], o.rollBack(released).answer("runs list"), true)
+}
+
+// rollBack restores the automatic backup of an upgraded home into another folder, and starts a release on that.
+func (o *organisation) rollBack(released string) *organisation {
+	o.t.Helper()
+	old := newHome(o.t, "rolled-back")
+	old.program = released
+	old.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
+	old.start()
+	return old
 }
 
 // byMachineType keys a catalog's list by name, since new types shift the others. It leaves any other answer as it is.

@@ -61,9 +61,16 @@ type cloudAttempt struct {
 }
 
 func newTenant(t *testing.T, seconds map[string]int) *tenant {
-	u := &tenant{organisation: newHome(t, "acme"), dir: t.TempDir(), seconds: seconds}
-	u.must("init", "--org", "acme", "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
-	u.start()
+	o := newHome(t, "acme")
+	o.must("init", "--org", "acme", "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
+	o.start()
+	return o.rents(seconds)
+}
+
+// rents gives a home a job that takes some seconds on each machine type. Call it only once for a home.
+func (o *organisation) rents(seconds map[string]int) *tenant {
+	t := o.t
+	u := &tenant{organisation: o, dir: t.TempDir(), seconds: seconds}
 	writeFile(t, u.dir, "launch", cloudLauncher)
 	u.nightly = &organisation{t: t, home: filepath.Dir(u.home), program: u.program}
 	listener, err := net.Listen("unix", filepath.Join(u.nightly.home, "karasu.sock"))
