@@ -16,7 +16,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
-// exceptionsFile lists the commands that need another before them, each below the wrong result that this corrects.
+// exceptionsFile lists what the scripts use that was removed on purpose.
 const exceptionsFile = "../../../../scripts/compat/exceptions.txt"
 
 var (
@@ -35,15 +35,19 @@ func commandsOf(script *txtar.Archive) (commands []string) {
 	return commands
 }
 
-// withExceptions inserts the listed commands into a script.
-func withExceptions(name string, commands []string, exceptions string) []string {
+// withExceptions makes the replacements that [exceptionsFile] lists for a script.
+func withExceptions(t *testing.T, name, commands, exceptions string) string {
+	t.Helper()
 	for line := range strings.SplitSeq(exceptions, "\n") {
 		rule, applies := strings.CutPrefix(line, name+" | ")
-		start, inserted, _ := strings.Cut(rule, " | ")
-		at := slices.IndexFunc(commands, func(command string) bool { return strings.HasPrefix(command, "exit 0 "+start) })
-		if applies && at >= 0 {
-			commands = slices.Insert(commands, at, "try "+inserted)
+		if !applies {
+			continue
 		}
+		removed, replacement, _ := strings.Cut(rule, " | ")
+		if !strings.Contains(commands, removed) {
+			t.Errorf("the exception %q is not needed", line)
+		}
+		commands = strings.ReplaceAll(commands, removed, replacement)
 	}
 	return commands
 }
@@ -69,8 +73,8 @@ func TestReleasedScripts(t *testing.T) {
 		return
 	}
 	for name, script := range scripts {
-		commands := withExceptions(name, commandsOf(script), string(exceptions))
-		script.Comment = []byte(strings.Join(commands, "\n") + "\n")
+		commands := strings.Join(commandsOf(script), "\n") + "\n"
+		script.Comment = []byte(withExceptions(t, name, commands, string(exceptions)))
 		if err := os.WriteFile(filepath.Join(dir, name), txtar.Format(script), 0o600); err != nil {
 			t.Fatal(err)
 		}
