@@ -21,7 +21,6 @@ const (
 // so that who can reach the API finds a whole node. ctx bounds only the start.
 func (a *App) Start(ctx context.Context) error {
 	a.started = time.Now()
-	a.complain(ctx, "move older searches from the spool", a.adoptSpool(ctx))
 	a.members.DropStrangers(ctx)
 	if err := a.publication.DiscardUnsent(ctx); err != nil {
 		return err

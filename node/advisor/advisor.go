@@ -152,7 +152,6 @@ func New(o Options) (*Advisor, error) {
 	a.peers = peerindex.New(peerindex.Sources{Commons: o.Commons, Self: o.Self, Labels: o.Labels, Catalog: o.Catalog})
 	if o.FitInBackground {
 		a.background.Go(func() { a.peers.FitOnChange(running, a.fitPool) })
-		a.background.Go(func() { a.upgradeSearches(running) })
 	}
 	return a, nil
 }

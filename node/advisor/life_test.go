@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/production/analyze"
 	"github.com/karasu-project/karasu/node/production/tuning"
@@ -211,32 +210,6 @@ func TestOneDisturbedTrialChangesNeitherTheResultNorItsSaving(t *testing.T) {
 						target, disturbed+1, factor, tried, nameOf(state.GetIncumbent()), nameOf(calm.GetIncumbent()), saving(state), trueSaving)
 				}
 			}
-		}
-	}
-}
-
-func TestSearchesOfEarlierReleasesGetAResult(t *testing.T) {
-	f, ctx := world{}.open(t), t.Context()
-	s := smoothSearch(1200)
-	s.Objective, s.Method, s.ScaleOuts = "cost", advisor.DefaultMethod, []uint32{4, 8, 24}
-	stored, runs := &karasuv1.Search{Settings: s, CreatedUnixMillis: wire.FromTime(worldDay(0))}, []model.Run{}
-	for day, nodes := range []uint32{8, 4, 24} {
-		c := &karasuv1.Configuration{MachineType: "m5.8xlarge", ScaleOut: nodes}
-		r := model.Run{Workload: succeeded(wire.ToWorkload(s.GetWorkload())), Configuration: jobs.Configuration(c), RuntimeSeconds: smoothSeconds(c), Outcome: model.OK, Start: worldDay(day + 1)}
-		stored.Runs, runs = append(stored.Runs, wire.FromRun(r)), append(runs, r)
-	}
-	if err := f.runs.PutSearch(ctx, stored, nil, runs...); err != nil {
-		t.Fatal(err)
-	}
-	if begun := f.firstProductionRun(t, "new"); begun.GetConfiguration().GetScaleOut() != 8 || begun.GetTargetSeconds() != 1200 {
-		t.Errorf("production begins with %v", begun)
-	}
-	if err := f.Delete(ctx, "new"); err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range succeeded(f.runs.Runs(ctx, private.Filter{Job: "new"})) {
-		if !r.Trial {
-			t.Errorf("the report on %s is no trial", r.Configuration)
 		}
 	}
 }

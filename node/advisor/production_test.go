@@ -181,17 +181,10 @@ func TestASearchAtItsLimitHasAResultAndCanBeResumed(t *testing.T) {
 
 func TestOnlyTypedSizesBindProduction(t *testing.T) {
 	job, listed := secondsOn(func(nodes float64) float64 { return 300 + 4000/nodes }), []uint32{4, 16, 64}
-	for _, origin := range []string{"typed", "assumed", "an earlier release"} {
+	for _, origin := range []string{"typed", "assumed"} {
 		f, s := newSlowFixture(t), smoothSearch(1100)
 		s.ScaleOuts, s.ScaleOutsAssumed = listed, origin == "assumed"
 		f.follow(t, s, 10, job.run)
-		if origin == "an earlier release" {
-			stored := succeeded(f.runs.GetSearch(t.Context(), "new"))
-			stored.Stated = nil
-			if err := f.runs.PutSearch(t.Context(), stored, nil); err != nil {
-				t.Fatal(err)
-			}
-		}
 		nodes := nodesOfRuns(f.produce(t, nil, 6, job))
 		if isBound := !slices.ContainsFunc(nodes, func(n uint32) bool { return !slices.Contains(listed, n) }); isBound != (origin == "typed") {
 			t.Errorf("%s: production runs on %v nodes", origin, nodes)

@@ -41,15 +41,9 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 	if err != nil {
 		return nil, err
 	}
-	if s.GetResult() == nil {
-		if err := a.markEarlierTrials(ctx, t); err != nil {
-			return nil, err
-		}
-	}
 	if t.whole, err = a.jobs.Open(ctx, t.workload.Job); err != nil {
 		return nil, err
 	}
-	t.UpgradeSpending(func() bool { return len(t.whole.Versions(t.workload)) == 1 })
 	if !t.IsOutgoing {
 		t.whole = t.whole.WithUnchecked()
 	}

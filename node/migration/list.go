@@ -5,6 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/node/base/conceal"
 	"github.com/karasu-project/karasu/node/production/tuning"
+	"github.com/karasu-project/karasu/node/training/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -24,7 +25,18 @@ var steps = []step{
 	{name: "indexes", run: (*Migrator).indexRuns},
 	{name: "command lines", run: (*Migrator).eraseCommandLines},
 	{name: "observed jobs", run: (*Migrator).markObservedJobs},
+	{name: "executions", run: (*Migrator).correctExecutions},
+	{name: "training jobs", run: (*Migrator).addGPUsOfTrainingJobs},
+	{name: "goals", run: (*Migrator).storeGoals},
+	{name: "billing rates", run: (*Migrator).storeBills},
+	// The holds precede every step that evaluates a job or changes which of its runs count.
+	{name: "holds", needsServices: true, run: (*Migrator).storeHolds},
+	// The trials precede every step that saves a search, after which it no longer looks like an old one.
+	{name: "trials", needsServices: true, run: (*Migrator).convertTrials},
+	{name: "spool", needsServices: true, run: (*Migrator).adoptSpool},
+	{name: "search results", needsServices: true, run: (*Migrator).storeResults},
 	{name: "ledgers", needsServices: true, run: (*Migrator).convertLedgers},
+	{name: "approvals", needsServices: true, run: (*Migrator).noteApprovedRuns},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.
@@ -34,12 +46,31 @@ func (m *Migrator) indexRuns(ctx context.Context) error {
 
 // eraseCommandLines replaces by hashes the command lines that release 0.9.0 stored, which may hold credentials.
 func (m *Migrator) eraseCommandLines(ctx context.Context) error {
-	return m.DB.RewriteLogbooks(ctx, m.progress.within(ctx), func(_ string, logbook *karasuv1.Logbook) bool { return conceal.Logbook(logbook) })
+	return m.DB.RewriteLogbooks(ctx, m.progress.within(ctx), conceal.Logbook)
 }
 
 // markObservedJobs keeps karasu run from resizing the Slurm jobs that it has only observed since release 0.5.0.
 func (m *Migrator) markObservedJobs(ctx context.Context) error {
 	return m.DB.RewriteTunings(ctx, m.progress.within(ctx), tuning.MarkIfOnlyObserved)
+}
+
+// correctExecutions applies the rules that reading their logs again would apply.
+func (m *Migrator) correctExecutions(ctx context.Context) error {
+	return m.DB.MigrateExecutions(ctx, m.progress.within(ctx))
+}
+
+// addGPUsOfTrainingJobs adds those that the catalog of their release did not know.
+func (m *Migrator) addGPUsOfTrainingJobs(ctx context.Context) error {
+	return elastic.MigrateGPUs(ctx, m.DB, m.options.Catalog, m.progress.within(ctx))
+}
+
+// storeHolds stores the doubts of releases up to 0.13.0, which would otherwise end and let their jobs be published.
+func (m *Migrator) storeHolds(ctx context.Context) error {
+	notes, err := m.DB.HoldNotes()
+	if err != nil {
+		return err
+	}
+	return m.services.Sharing.MigrateHolds(ctx, notes, m.progress.within(ctx))
 }
 
 // convertLedgers converts the tuning states of releases up to 0.13.0.
@@ -51,4 +82,9 @@ func (m *Migrator) convertLedgers(ctx context.Context) error {
 		}
 		return m.tolerate(ctx, t.GetJob(), tuned.MigrateSlowdowns(ctx, t.GetJob()))
 	})
+}
+
+// noteApprovedRuns lets the approvals of release 0.7.0 end when their runs are replaced.
+func (m *Migrator) noteApprovedRuns(ctx context.Context) error {
+	return m.services.Sharing.MigrateApprovals(ctx, m.progress.within(ctx))
 }

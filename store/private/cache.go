@@ -155,9 +155,6 @@ func (d *DB) NamedBy(settings string) bool {
 // SetNamedBy records the settings that all executions are named by, which completes an upgrade.
 func (d *DB) SetNamedBy(settings string) error {
 	err := d.kv.Update(func(t *kv.Txn) error {
-		if err := keepHoldCoverage(t, d.cache.program[:]); err != nil {
-			return err
-		}
 		return t.Set([]byte{cachePrefix}, d.cache.naming(settings))
 	})
 	if err == nil {

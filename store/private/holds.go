@@ -12,31 +12,12 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// The holds of doubtful workloads lie among the cached results, which earlier releases keep without reading them.
-const (
-	holdPrefix = string(cachePrefix) + "hold "
-	// holdsCompleteKey has the ID of the program that named the executions when no hold was missing. A release
-	// that stores no holds changes only the ID under [cachePrefix], and so shows that it has run.
-	holdsCompleteKey = string(cachePrefix) + "holds complete"
-)
-
-// HoldCoverage says whether the stored holds are all that have been raised.
-type HoldCoverage int
-
-// The coverages.
-const (
-	// HoldsNeverStored is that of a new database, and of one from a release up to 0.13.0.
-	HoldsNeverStored HoldCoverage = iota
-	// HoldsInterrupted means that such a release has run since [DB.CompleteHolds].
-	HoldsInterrupted
-	// HoldsComplete means that only programs that store their holds have run since then.
-	HoldsComplete
-)
+// holdPrefix and an ID hold the description of a doubtful workload's holds.
+const holdPrefix = string(cachePrefix) + "hold "
 
 // StoredHolds are the results of [DB.SetHolds].
 type StoredHolds struct {
-	ByID     map[string][]byte
-	Coverage HoldCoverage
+	ByID map[string][]byte
 	// Program identifies the running program, so that the caller can recognise the holds of another.
 	Program string
 }
@@ -44,10 +25,7 @@ type StoredHolds struct {
 // Holds returns all stored holds.
 func (d *DB) Holds(ctx context.Context) (StoredHolds, error) {
 	out := StoredHolds{ByID: map[string][]byte{}, Program: hex.EncodeToString(d.cache.program[:])}
-	err := d.kv.View(func(t *kv.Txn) (err error) {
-		if out.Coverage, err = holdCoverage(t); err != nil {
-			return err
-		}
+	err := d.kv.View(func(t *kv.Txn) error {
 		return t.Each([]byte(holdPrefix), func(key, value []byte) error {
 			out.ByID[string(key[len(holdPrefix):])] = bytes.Clone(value)
 			return ctx.Err()
@@ -77,51 +55,4 @@ func (d *DB) SetHolds(ctx context.Context, byID map[string][]byte) error {
 		}
 	}
 	return nil
-}
-
-// CompleteHolds records that the holds of all earlier releases are stored.
-func (d *DB) CompleteHolds() error {
-	return d.kv.Update(func(t *kv.Txn) error {
-		program, err := namingProgram(t)
-		if err != nil {
-			return err
-		}
-		return t.Set([]byte(holdsCompleteKey), program)
-	})
-}
-
-func holdCoverage(t *kv.Txn) (HoldCoverage, error) {
-	completeUnder, err := t.Get([]byte(holdsCompleteKey))
-	if errors.Is(err, ErrNotFound) {
-		return HoldsNeverStored, nil
-	}
-	program, programErr := namingProgram(t)
-	if !bytes.Equal(completeUnder, program) {
-		return HoldsInterrupted, errors.Join(err, programErr)
-	}
-	return HoldsComplete, errors.Join(err, programErr)
-}
-
-// namingProgram returns the ID of the program that last called [DB.SetNamedBy], or zeros.
-func namingProgram(t *kv.Txn) ([]byte, error) {
-	program := make([]byte, programIDSize)
-	value, err := t.Get([]byte{cachePrefix})
-	if errors.Is(err, ErrNotFound) {
-		return program, nil
-	}
-	copy(program, value)
-	return program, err
-}
-
-// keepHoldCoverage is called before a program becomes the one that named the executions, so that the coverage stays as it is.
-func keepHoldCoverage(t *kv.Txn, program []byte) error {
-	coverage, err := holdCoverage(t)
-	switch {
-	case err != nil || coverage == HoldsNeverStored:
-		return err
-	case coverage == HoldsInterrupted:
-		return t.Set([]byte(holdsCompleteKey), []byte("no program"))
-	default:
-		return t.Set([]byte(holdsCompleteKey), program)
-	}
 }

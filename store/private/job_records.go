@@ -17,8 +17,8 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// The keys of job records and of inherited pseudonyms lie among the cached results, which earlier releases keep
-// without reading them. A job's name follows the first prefix, and a workload's ID the second.
+// The keys of job records and of inherited pseudonyms lie among the cached results.
+// A job's name follows the first prefix, and a workload's ID the second.
 const (
 	jobRecordPrefix = string(cachePrefix) + "job record "
 	pseudonymPrefix = string(cachePrefix) + "pseudonym "

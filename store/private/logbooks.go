@@ -31,6 +31,19 @@ func (d *DB) GetLogbook(ctx context.Context, job string) (logbook *karasuv1.Logb
 	return logbook, cmp.Or(ctx.Err(), err)
 }
 
+// EachLogbook visits the logbooks in order of job name.
+func (d *DB) EachLogbook(ctx context.Context, visit func(job string, logbook *karasuv1.Logbook)) error {
+	return d.kv.View(func(t *kv.Txn) error {
+		return t.Each([]byte{logbookPrefix}, func(key, value []byte) error {
+			logbook, err := decodeLogbook(key, value)
+			if err == nil {
+				visit(string(key[1:]), logbook)
+			}
+			return cmp.Or(err, ctx.Err())
+		})
+	})
+}
+
 // PutLogbook replaces a job's logbook, or deletes it if the new one is empty. The error may wrap [ErrTooLarge].
 func (d *DB) PutLogbook(ctx context.Context, job string, logbook *karasuv1.Logbook) error {
 	if err := ctx.Err(); err != nil {

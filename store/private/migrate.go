@@ -1,14 +1,22 @@
 package private
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/internal/kv"
+	"github.com/karasu-project/karasu/store/internal/sparkcluster"
+	"github.com/karasu-project/karasu/store/wire"
 )
+
+// This file has the migrations that need the store's keys, which package node/migration calls.
 
 // Format 1 indexed runs by topic and by job: the prefix, the name, a zero byte and the
 // position.
@@ -82,4 +90,94 @@ func migrateBatch(t *indexTxn) error {
 		t.state.cursor = ""
 	}
 	return err
+}
+
+// MigrateExecutions applies today's rules for a Spark cluster to the executions that earlier releases read, and marks
+// the logs whose truncation releases up to 0.3.0 only noted. Their runs follow when the executions are named again.
+func (d *DB) MigrateExecutions(ctx context.Context, progress func(done, total int)) error {
+	var p packer
+	defer p.close()
+	notesTruncation := func(note string) bool {
+		return strings.HasPrefix(note, "too many stages") || strings.HasPrefix(note, "too many executors")
+	}
+	return d.rewrite(ctx, []byte{executionPrefix}, progress, func(key, value []byte) ([]byte, error) {
+		head, headErr := decodeHead(&p, key[1:], value)
+		e, err := wire.ToExecution(head.GetExecution())
+		if isReadable := headErr == nil && err == nil; !isReadable { // fsck reports it, and the user can delete it
+			return nil, nil
+		}
+		before, _ := wire.FromExecution(e)
+		sparkcluster.Correct(&e)
+		e.Quality.Truncated = e.Quality.Truncated || slices.ContainsFunc(e.Quality.Notes, notesTruncation)
+		after, _ := wire.FromExecution(e)
+		if proto.Equal(before, after) {
+			return nil, nil
+		}
+		// The digest stays, so that importing the same record again is still recognised.
+		head.Execution.Cluster, head.Execution.Executors, head.Execution.Quality = after.GetCluster(), after.GetExecutors(), after.GetQuality()
+		return packHead(&p, head)
+	})
+}
+
+// Releases up to 0.15.0 noted among the cached results which holds they had taken over from their predecessors.
+const (
+	// holdsCompleteKey has the ID of the program that had named the executions when no hold was missing. A release
+	// that stores no holds changes only the ID under [cachePrefix], and so shows that it has run.
+	holdsCompleteKey = string(cachePrefix) + "holds complete"
+	// inheritedPrefix is followed by the name of a change of the rules.
+	inheritedPrefix = string(cachePrefix) + "inherited"
+)
+
+// HoldCoverage says whether the stored holds are all that earlier releases have raised.
+type HoldCoverage int
+
+// The coverages.
+const (
+	// HoldsNeverStored is that of a database from a release up to 0.13.0.
+	HoldsNeverStored HoldCoverage = iota
+	// HoldsInterrupted means that such a release has run after a later one.
+	HoldsInterrupted
+	// HoldsComplete means that none is missing.
+	HoldsComplete
+)
+
+// HoldNotes are what earlier releases have noted about their holds.
+type HoldNotes struct {
+	Coverage HoldCoverage
+	// Inherited has the changes of the rules whose earlier holds a release has turned into decisions.
+	Inherited map[string]bool
+}
+
+// HoldNotes is valid only until this program first calls [DB.SetNamedBy].
+func (d *DB) HoldNotes() (HoldNotes, error) {
+	notes := HoldNotes{Inherited: map[string]bool{}}
+	err := d.kv.View(func(t *kv.Txn) (err error) {
+		if notes.Coverage, err = holdCoverage(t); err != nil {
+			return err
+		}
+		return t.EachKey([]byte(inheritedPrefix), func(key []byte) error {
+			notes.Inherited[string(key[len(inheritedPrefix):])] = true
+			return nil
+		})
+	})
+	return notes, err
+}
+
+func holdCoverage(t *kv.Txn) (HoldCoverage, error) {
+	completeUnder, err := t.Get([]byte(holdsCompleteKey))
+	if errors.Is(err, ErrNotFound) {
+		return HoldsNeverStored, nil
+	} else if err != nil {
+		return 0, err
+	}
+	naming, err := t.Get([]byte{cachePrefix})
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return 0, err
+	}
+	namingProgram := make([]byte, programIDSize) // zeros if there is none
+	copy(namingProgram, naming)
+	if !bytes.Equal(completeUnder, namingProgram) {
+		return HoldsInterrupted, nil
+	}
+	return HoldsComplete, nil
 }

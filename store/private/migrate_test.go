@@ -5,11 +5,13 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/internal/crash"
 	"github.com/karasu-project/karasu/store/internal/kv"
 	"github.com/karasu-project/karasu/store/wire"
@@ -114,4 +116,45 @@ func TestKilledWhileMigrating(t *testing.T) {
 	checkSound(t, dir)
 	crash.Loop(t, "TestKilledWhileMigrating", dir, 4, func(int, []string) { checkSound(t, dir) })
 	checkMigrated(t, dir)
+}
+
+func TestRewritingSplitsLargeHomesIntoTransactions(t *testing.T) {
+	db, err := Open(t.TempDir(), Options{})
+	must(t, err)
+	t.Cleanup(func() { must(t, db.Close()) })
+	const jobs = 12
+	for i := range jobs { // together they have several times the size of a transaction
+		must(t, db.PutLogbook(t.Context(), fmt.Sprint("job", i), &karasuv1.Logbook{Setup: &karasuv1.TrialSetup{Sizing: make([]byte, MaxSearch-100)}}))
+	}
+	var done, total int
+	must(t, db.RewriteLogbooks(t.Context(), func(d, n int) { done, total = d, n }, func(l *karasuv1.Logbook) bool { l.Renewals++; return true }))
+	must(t, db.EachLogbook(t.Context(), func(job string, l *karasuv1.Logbook) {
+		if l.GetRenewals() != 1 {
+			t.Errorf("the logbook of %s was rewritten %d times", job, l.GetRenewals())
+		}
+	}))
+	if done != jobs || total != jobs {
+		t.Errorf("the progress ended at %d of %d", done, total)
+	}
+}
+
+func TestHoldNotesShowAReleaseThatRanAfterADowngrade(t *testing.T) {
+	db, err := Open(t.TempDir(), Options{})
+	must(t, err)
+	t.Cleanup(func() { must(t, db.Close()) })
+	for _, step := range []struct {
+		key, value string
+		want       HoldCoverage
+	}{
+		{inheritedPrefix + " former fit", "1", HoldsNeverStored},
+		{holdsCompleteKey, string(make([]byte, programIDSize)), HoldsComplete},
+		{string(cachePrefix), "release 0.12.0..and its rules", HoldsInterrupted},
+		{holdsCompleteKey, "release 0.12.0..", HoldsComplete},
+		{holdsCompleteKey, "no program", HoldsInterrupted},
+	} {
+		must(t, db.kv.Update(func(t *kv.Txn) error { return t.Set([]byte(step.key), []byte(step.value)) }))
+		if notes, err := db.HoldNotes(); err != nil || notes.Coverage != step.want || !notes.Inherited[" former fit"] {
+			t.Errorf("after %q = %q, the notes are %+v, %v; want the coverage %d", step.key, step.value, notes, err, step.want)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package private
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -69,10 +70,10 @@ func (d *DB) put(batch []keyed) error {
 }
 
 // RewriteLogbooks stores each logbook for which change returns true. It is for migrations, like the other Rewrite methods.
-func (d *DB) RewriteLogbooks(ctx context.Context, progress func(done, total int), change func(job string, logbook *karasuv1.Logbook) bool) error {
+func (d *DB) RewriteLogbooks(ctx context.Context, progress func(done, total int), change func(*karasuv1.Logbook) bool) error {
 	return d.rewrite(ctx, []byte{logbookPrefix}, progress, func(key, value []byte) ([]byte, error) {
 		logbook, err := decodeLogbook(key, value)
-		if err != nil || !change(string(key[1:]), logbook) {
+		if err != nil || !change(logbook) {
 			return nil, err
 		}
 		return marshal(logbook)
@@ -87,5 +88,37 @@ func (d *DB) RewriteTunings(ctx context.Context, progress func(done, total int),
 			return nil, err
 		}
 		return marshal(state)
+	})
+}
+
+// RewriteSearches stores each search for which change returns true. Its job and its runs must stay as they are.
+func (d *DB) RewriteSearches(ctx context.Context, progress func(done, total int), change func(*karasuv1.Search) bool) error {
+	return d.rewrite(ctx, []byte{searchPrefix}, progress, func(key, value []byte) ([]byte, error) {
+		s, err := decodeSearch(key, value)
+		if err != nil || !change(s) {
+			return nil, err
+		}
+		return marshal(s)
+	})
+}
+
+// RewriteElasticJobs replaces the state of each running or finished training job by what change returns, unless that is nil.
+func (d *DB) RewriteElasticJobs(ctx context.Context, finished bool, progress func(done, total int), change func(ElasticJob) (json.RawMessage, error)) error {
+	var p packer
+	defer p.close()
+	prefix := []byte{elasticPrefix, elasticRunning}
+	if finished {
+		prefix[1] = elasticFinished
+	}
+	return d.rewrite(ctx, prefix, progress, func(key, value []byte) ([]byte, error) {
+		job, err := p.decodeElastic(key, value)
+		if err != nil {
+			return nil, err
+		}
+		state, err := change(job)
+		if state == nil || err != nil {
+			return nil, err
+		}
+		return p.pack(state) // it may slightly exceed MaxElasticJob
 	})
 }

@@ -37,7 +37,7 @@ func forgetNamingSettings(t *kv.Txn) error {
 	return t.Set([]byte{cachePrefix}, value[:min(len(value), programIDSize)])
 }
 
-// upgradeHold is stored among the suspensions, where earlier releases ignore it.
+// upgradeHold is stored among the suspensions.
 func upgradeHold(job string) string { return "\x00upgrade " + model.OriginID(job) }
 
 func approvalKey(name string) []byte { return append([]byte{approvedPrefix}, name...) }

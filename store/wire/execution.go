@@ -3,8 +3,6 @@ package wire
 import (
 	"fmt"
 	"math"
-	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,7 +10,6 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/internal/measure"
-	"github.com/karasu-project/karasu/store/internal/sparkcluster"
 )
 
 // MaxExecution bounds the message of one execution, in bytes: a request of 8 MiB has
@@ -160,13 +157,11 @@ func ToExecution(m *karasuv1.Execution) (model.Execution, error) {
 	if err := e.Validate(); err != nil {
 		return model.Execution{}, err
 	}
-	sparkcluster.Correct(&e) // an earlier release may have read the log
 	return e, nil
 }
 
 func toQuality(q *karasuv1.ExecutionQuality) (model.Quality, error) {
-	out := model.Quality{Bytes: q.GetBytes(), Events: q.GetEvents(), Cut: q.GetCut(), Compacted: q.GetCompacted(), Notes: q.GetNotes()}
-	out.Truncated = q.GetTruncated() || slices.ContainsFunc(out.Notes, legacyTruncation)
+	out := model.Quality{Bytes: q.GetBytes(), Events: q.GetEvents(), Cut: q.GetCut(), Compacted: q.GetCompacted(), Truncated: q.GetTruncated(), Notes: q.GetNotes()}
 	err := counts(map[string]uint64{"bad lines": q.GetBadLines(), "unknown events": q.GetUnknownEvents(), "missing jobs": q.GetMissingJobs()})
 	out.BadLines, out.UnknownEvents, out.MissingJobs = int(q.GetBadLines()), int(q.GetUnknownEvents()), int(q.GetMissingJobs())
 	for _, n := range out.Notes {
@@ -225,11 +220,6 @@ func parseOutcome(s string) (model.Outcome, error) {
 		return 0, nil
 	}
 	return model.ParseOutcome(s)
-}
-
-// legacyTruncation recognises the notes by which releases up to 0.3.0 marked a truncated log.
-func legacyTruncation(note string) bool {
-	return strings.HasPrefix(note, "too many stages") || strings.HasPrefix(note, "too many executors")
 }
 
 // jobProperty returns the property that names an execution's job, without which it would move to another.

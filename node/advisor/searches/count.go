@@ -1,11 +1,5 @@
 package searches
 
-import (
-	"slices"
-
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-)
-
 // A changed job needs a fresh count of trials, but a command that differs in every call must not get one each time.
 // A clear change of the runtimes therefore resets any limit. An edited command or a small change, which a template
 // or noise can also produce, renews only the default limit, and only a few times in a row.
@@ -43,31 +37,9 @@ func (s *Search) resetCount(n int) {
 
 // uncount takes the settled ones among the first n trials out of the count.
 func (s *Search) uncount(n int) {
-	s.logbook.TrialsBeforeVersion = new(trialsBeforeVersion(s.logbook)) // before its estimate would cover these too
 	for i, t := range s.logbook.GetTrials() {
 		if i < n && !isClaimed(t) {
 			t.Uncounted = true
 		}
-	}
-}
-
-// trialsBeforeVersion returns the number of leading trials that were made for earlier versions. If that is not stored,
-// they are those that no longer count.
-func trialsBeforeVersion(logbook *karasuv1.Logbook) uint32 {
-	if logbook.TrialsBeforeVersion != nil {
-		return logbook.GetTrialsBeforeVersion()
-	}
-	for i, t := range slices.Backward(logbook.GetTrials()) {
-		if t.GetUncounted() {
-			return uint32(i + 1)
-		}
-	}
-	return 0
-}
-
-// UpgradeSpending corrects a logbook of release 0.13.0 or earlier, in which an edit has renewed the money of a job's only version.
-func (s *Search) UpgradeSpending(hasOneVersion func() bool) {
-	if s.logbook.TrialsBeforeVersion == nil && trialsBeforeVersion(s.logbook) > 0 && hasOneVersion() {
-		s.logbook.TrialsBeforeVersion = new(uint32(0))
 	}
 }

@@ -79,7 +79,7 @@ func spending(logbook *karasuv1.Logbook) *karasuv1.TrialSpending {
 
 // chargedTrials returns the trials whose cost counts towards the limit.
 func chargedTrials(logbook *karasuv1.Logbook) (charged []*karasuv1.LoggedTrial) {
-	firstOfVersion := int(max(trialsBeforeVersion(logbook), logbook.GetTrialsBeforeChange()))
+	firstOfVersion := int(max(logbook.GetTrialsBeforeVersion(), logbook.GetTrialsBeforeChange()))
 	for i, t := range logbook.GetTrials() {
 		if !t.GetUncounted() || i >= firstOfVersion || !logbook.GetTerms().GetMaxCostPerVersion() {
 			charged = append(charged, t)

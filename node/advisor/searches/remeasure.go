@@ -121,7 +121,7 @@ func (s *Search) RemeasureCommand(now time.Time, older OlderResult) {
 func (s *Search) remeasure(cause versions.Suspicion, sinceUnixMillis float64, standing *karasuv1.Search, older OlderResult) {
 	pending := &karasuv1.StoredRemeasurement{
 		Standing: proto.CloneOf(&karasuv1.Search{
-			Settings: standing.GetSettings(), Stated: standing.GetStated(), SoloSettings: standing.GetSoloSettings(),
+			Settings: standing.GetSettings(), Stated: standing.GetStated(), SoloSettings: standing.GetSoloSettings(), TargetOnRequest: standing.GetTargetOnRequest(),
 			CreatedUnixMillis: standing.GetCreatedUnixMillis(), Result: cmp.Or(standing.GetResult(), new(karasuv1.SearchResult)), Outgoing: true,
 		}),
 		Deciding: jobs.FromConfigurations(older.Deciding), LoggedTrials: uint32(len(s.logbook.GetTrials())),

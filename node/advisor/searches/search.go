@@ -40,6 +40,7 @@ type Search struct {
 	// The settings are as in [karasuv1.Search].
 	Settings, Stated, SoloSettings *karasuv1.SearchSettings
 	CreatedUnixMillis              float64
+	TargetOnRequest                bool
 	// WarmStart is nil unless peers changed the first trial.
 	WarmStart *karasuv1.WarmStart
 	// Reports are the runs that were reported to the search, in order.
@@ -164,7 +165,7 @@ func decode(m *karasuv1.Search, logbook *karasuv1.Logbook) (*Search, error) {
 	s := &Search{
 		Settings: m.GetSettings(), Stated: m.GetStated(), SoloSettings: m.GetSoloSettings(), CreatedUnixMillis: m.GetCreatedUnixMillis(), WarmStart: m.GetWarmStart(),
 		importedRuns: slices.Clone(m.GetImportedRuns()), claimedRuns: slices.Clone(m.GetClaimedRuns()), IsOutgoing: m.GetOutgoing(),
-		logbook: logbook, storedLogbook: proto.CloneOf(logbook), Check: m.GetCheck(),
+		logbook: logbook, storedLogbook: proto.CloneOf(logbook), Check: m.GetCheck(), TargetOnRequest: m.GetTargetOnRequest(),
 	}
 	s.decodeResult(result)
 	if s.IsOutgoing { // the logbook is that of its successor
@@ -215,7 +216,7 @@ func (s *Search) encode() *karasuv1.Search {
 	m := &karasuv1.Search{
 		Settings: s.Settings, Stated: s.Stated, SoloSettings: s.SoloSettings, CreatedUnixMillis: s.CreatedUnixMillis, WarmStart: s.WarmStart,
 		Claims: jobs.FromConfigurations(s.Claims), RepeatClaims: jobs.FromConfigurations(s.RepeatClaims),
-		ClaimedRuns: s.claimedRuns, ImportedRuns: s.importedRuns, Result: result, Check: s.Check,
+		ClaimedRuns: s.claimedRuns, ImportedRuns: s.importedRuns, Result: result, Check: s.Check, TargetOnRequest: s.TargetOnRequest,
 	}
 	for _, run := range s.Reports {
 		m.Runs = append(m.Runs, wire.FromRun(run))

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -126,31 +127,42 @@ func (s *Service) approveRuns(ctx context.Context, approved findings) error {
 		if err != nil {
 			return err
 		}
-		encoded, err := json.Marshal(now.sample())
-		if err != nil {
-			return err
-		}
-		if err := s.private.SetApprovedRuns(ctx, approvedRunsID(f.workload), encoded); err != nil {
+		if err := s.setApprovedRuns(ctx, f.workload, now); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// updateApprovedRuns forgets the approved runs of deleted workloads. An approval of 0.7.0, which noted no runs,
-// gets the present ones.
-func (s *Service) updateApprovedRuns(ctx context.Context, source *runSource) error {
+// approveMovedRuns notes the present runs of a workload as the approved ones of the workload that a move is about to make of it.
+func (s *Service) approveMovedRuns(ctx context.Context, w model.Workload, m *karasuv1.StoredMove) error {
+	runs, err := s.private.Runs(ctx, private.Filter{Workload: &w})
+	if err != nil {
+		return err
+	}
+	for i, r := range runs {
+		runs[i] = private.Moved(r, m)
+	}
+	return s.setApprovedRuns(ctx, private.Moved(model.Run{Workload: w}, m).Workload, runtimesOf(runs))
+}
+
+func (s *Service) setApprovedRuns(ctx context.Context, w model.Workload, approved runtimes) error {
+	encoded, err := json.Marshal(approved.sample())
+	if err != nil {
+		return err
+	}
+	return s.private.SetApprovedRuns(ctx, approvedRunsID(w), encoded)
+}
+
+// forgetApprovedRuns deletes those of the workloads that are no longer stored.
+func (s *Service) forgetApprovedRuns(ctx context.Context, stored []private.WorkloadCount) error {
 	approvals, err := s.private.Approvals(ctx)
 	if err != nil {
 		return err
 	}
 	noted := approvals.WithRuns()
-	lacksRuns := func(f finding) bool { return f.isDismissed() && !noted[approvedRunsID(f.workload)] }
-	if err := s.approveRuns(ctx, source.findings.where(lacksRuns)); err != nil || len(noted) == 0 {
-		return err
-	}
-	for _, w := range source.stored {
-		delete(noted, approvedRunsID(w.Workload))
+	for i := 0; i < len(stored) && len(noted) > 0; i++ {
+		delete(noted, approvedRunsID(stored[i].Workload))
 	}
 	for id := range noted {
 		if err := s.private.SetApprovedRuns(ctx, id, nil); err != nil {

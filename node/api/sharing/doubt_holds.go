@@ -65,13 +65,11 @@ type doubtHolds struct {
 	// byID is keyed by [holdID], and is nil until the holds are loaded.
 	byID    map[string][]heldDoubt
 	unsaved map[string]bool
-	// finishUpgrade is nil, or is called once all holds are stored.
-	finishUpgrade func(context.Context) error
 }
 
 func holdID(w model.Workload) string { return model.OriginID(w.Identity()) }
 
-// loadHolds reads the stored doubts, unless it has already. It adds those of a release that stored none.
+// loadHolds reads the stored doubts, unless it has already.
 func (s *Service) loadHolds(ctx context.Context) error {
 	h := &s.holds
 	h.mu.Lock()
@@ -91,17 +89,7 @@ func (s *Service) loadHolds(ctx context.Context) error {
 		}
 		byID[id] = held
 	}
-	var former formerHolds
-	if stored.Coverage != private.HoldsComplete {
-		if former, err = s.findFormerHolds(ctx, stored.Coverage); err != nil {
-			return err
-		}
-		h.finishUpgrade = func(ctx context.Context) error { return former.markInherited(ctx, h.db) }
-	}
 	h.program, h.byID, h.unsaved = stored.Program, byID, map[string]bool{}
-	for id, held := range former.byID {
-		h.inherit(id, held)
-	}
 	return nil
 }
 
@@ -229,12 +217,5 @@ func (h *doubtHolds) save(ctx context.Context) (err error) {
 		return err
 	}
 	clear(h.unsaved)
-	if h.finishUpgrade == nil {
-		return nil
-	}
-	if err := h.finishUpgrade(ctx); err != nil {
-		return err
-	}
-	h.finishUpgrade = nil
 	return nil
 }

@@ -141,31 +141,29 @@ func TestFormerRulesApplyOnlyIfTheLastReleaseAppliedThem(t *testing.T) {
 	})
 	id := doubt.Doubt{Kind: doubt.Superlinear}.ID(l.workload)
 	for name, c := range map[string]struct {
+		coverage     private.HoldCoverage
 		notedChanges int
 		decision     private.Decision
 		wantHeld     bool
 	}{
-		"0.7.0":                              {0, private.Undecided, true},
-		"0.7.0, with an approval":            {0, private.Dismissed, false},
-		"0.7.0, interrupted after deciding":  {0, private.Inherited, true},
-		"0.12.0":                             {3, private.Undecided, false},
-		"0.13.0":                             {4, private.Undecided, false},
-		"0.13.0, which inherited the hold":   {4, private.Inherited, true},
-		"0.13.0, with an approval withdrawn": {4, private.Upheld, true},
+		"0.7.0":                              {private.HoldsNeverStored, 0, private.Undecided, true},
+		"0.7.0, with an approval":            {private.HoldsNeverStored, 0, private.Dismissed, false},
+		"0.7.0, interrupted after deciding":  {private.HoldsNeverStored, 0, private.Inherited, true},
+		"0.12.0":                             {private.HoldsNeverStored, 3, private.Undecided, false},
+		"0.13.0":                             {private.HoldsNeverStored, 4, private.Undecided, false},
+		"0.13.0, which inherited the hold":   {private.HoldsNeverStored, 4, private.Inherited, true},
+		"0.13.0, with an approval withdrawn": {private.HoldsNeverStored, 4, private.Upheld, true},
+		"0.15.0":                             {private.HoldsComplete, 5, private.Undecided, false},
+		"0.7.0 after 0.15.0":                 {private.HoldsInterrupted, 5, private.Undecided, true},
 	} {
 		h := newHome(t)
 		h.store(l.steps)
 		must(0, h.db.Decide(t.Context(), []string{id}, c.decision))
-		for _, rule := range formerRules[len(formerRules)-c.notedChanges:] {
-			must(0, h.db.InheritOnceFor(t.Context(), rule.change, func() ([]string, error) { return nil, nil }))
-		}
+		h.upgrade(c.coverage, c.notedChanges)
 		for start := range 2 {
 			if isHeld := h.isHeld("job"); isHeld != c.wantHeld {
 				t.Errorf("%s, start %d: the job is held: %t", name, start, isHeld)
 			}
-		}
-		if decision := must(h.db.Approvals(t.Context())).Decisions()[id]; c.wantHeld && decision == private.Undecided {
-			t.Errorf("%s: release 0.13.0 would publish the job after a downgrade", name)
 		}
 	}
 }
@@ -221,14 +219,37 @@ func TestAJobStaysHeldWhenItsFrameworkBecomesWellKnown(t *testing.T) {
 			})
 			h := newHome(t)
 			h.store(l.steps)
-			for _, rule := range formerRules[len(formerRules)-4:] { // as 0.13.0 leaves its database
-				must(0, h.db.InheritOnceFor(t.Context(), rule.change, func() ([]string, error) { return nil, nil }))
-			}
+			h.upgrade(private.HoldsNeverStored, 4) // as 0.13.0 leaves its database
 			for start := range 2 {
 				if isHeld := h.isHeld("job"); isHeld != wantHeld {
 					t.Errorf("%s, later runs %s, start %d: the job is held: %t", framework, name, start, isHeld)
 				}
 			}
+		}
+	}
+}
+
+// Release 0.7.0 noted no runs with an approval. A rename must note them under the new name.
+func TestAnApprovalEndsWithItsRunsAfterAnUpgradeOrARename(t *testing.T) {
+	for _, renames := range []bool{false, true} {
+		h, l, job := newHome(t), soundLife("old"), "old"
+		approved, others := flatFrom(l.steps[:3]), flatFrom(l.steps[4:7])
+		h.store(approved)
+		must(0, h.db.Decide(t.Context(), []string{doubt.Doubt{Kind: doubt.Flat}.ID(l.workload)}, private.Dismissed))
+		h.upgrade(private.HoldsNeverStored, 0)
+		if renames {
+			job = "new"
+			must(0, h.ChangeJob(t.Context(), job, func() error { return h.MoveJob(t.Context(), &karasuv1.StoredMove{FromJob: "old", ToJob: job}) }))
+		}
+		if h.isHeld(job) {
+			t.Fatalf("the job %s has lost its approval", job)
+		}
+		for _, s := range others {
+			s.Workload.Job = job
+		}
+		h.store(others)
+		if h.delete(approved); !h.isHeld(job) {
+			t.Errorf("the approval of the job %s covers runs that the user has not seen", job)
 		}
 	}
 }

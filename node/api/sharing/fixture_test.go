@@ -42,7 +42,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// newHome opens the private store. Runs that are stored before [home.start] are those of an earlier release.
+// newHome opens the private store.
 func newHome(t *testing.T) *home {
 	db := must(private.Open(t.TempDir(), private.Options{}))
 	t.Cleanup(func() { _ = db.Close() })
@@ -69,6 +69,17 @@ func (h *home) start(change ...func(*config.Config)) *home {
 		Lookup: MachineLookup(machines), Pseudonyms: h.publisher.Pseudonyms, Join: func(context.Context, model.Topic) {}, Now: time.Now,
 	}))
 	h.Cleanup(h.advisor.Close)
+	return h
+}
+
+// upgrade starts the home as one of a release that stored no holds, and had inherited those of so many changes of the rules.
+func (h *home) upgrade(coverage private.HoldCoverage, inheritedChanges int) *home {
+	notes := private.HoldNotes{Coverage: coverage, Inherited: map[string]bool{}}
+	for _, rule := range formerRules[len(formerRules)-inheritedChanges:] {
+		notes.Inherited[rule.change] = true
+	}
+	must(0, h.start().MigrateHolds(h.Context(), notes, func(int, int) {}))
+	must(0, h.MigrateApprovals(h.Context(), func(int, int) {}))
 	return h
 }
 

@@ -40,6 +40,11 @@ func (s *Service) MoveJob(ctx context.Context, m *karasuv1.StoredMove) error {
 		if endsApproval || f.decision == private.Undecided {
 			continue
 		}
+		if f.decision == private.Dismissed {
+			if err := s.approveMovedRuns(ctx, f.workload, m); err != nil {
+				return err
+			}
+		}
 		moved := private.Moved(model.Run{Workload: f.workload}, m).Workload
 		if err := s.private.Decide(ctx, []string{f.ID(moved)}, f.decision); err != nil {
 			return err

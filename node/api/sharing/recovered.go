@@ -24,7 +24,7 @@ type recovered struct {
 	file string
 
 	mu sync.Mutex
-	// byKey has the key of each record. Its numbers are unused, but releases up to 0.11.0 expect them in the file.
+	// byKey has the key of each record. Its numbers are unused.
 	byKey map[string]int
 }
 

@@ -192,9 +192,13 @@ func (s *Service) refreshOnce(ctx context.Context, trigger share.Trigger) (share
 	if err != nil || s.hold.Active() {
 		return share.Refreshed{}, err
 	}
-	approvalErr := s.updateApprovedRuns(ctx, source) // a failure must not delay retractions
 	done, err := s.update(ctx, source, trigger)
-	err = errors.Join(err, approvalErr, s.forgetDecisions(ctx, source.findings), s.holds.keepOnly(ctx, source.stored))
+	// The decisions go first, because an approval without its runs would never end.
+	forgetErr := s.forgetDecisions(ctx, source.findings)
+	if forgetErr == nil {
+		forgetErr = s.forgetApprovedRuns(ctx, source.stored)
+	}
+	err = errors.Join(err, forgetErr, s.holds.keepOnly(ctx, source.stored))
 	if done != (share.Refreshed{}) {
 		s.logger.InfoContext(ctx, "share", "shared", done.Shared, "withdrawn", done.Withdrawn)
 	}

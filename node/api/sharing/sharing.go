@@ -112,11 +112,6 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", config.ErrConfig, err)
 	}
-	if runs, err := s.private.CountRuns(ctx); err == nil && runs == 0 { // a new home must not inherit from its first import
-		if _, err := s.findingsIn(ctx, nil); err != nil {
-			return nil, err
-		}
-	}
 	secret, err := s.private.Secret(ctx)
 	if err != nil {
 		return nil, err

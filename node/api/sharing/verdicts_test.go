@@ -278,6 +278,7 @@ func TestAnUpgradeLiftsNoHold(t *testing.T) {
 	}
 	h := newHome(t)
 	h.store(newLife("old", 1, superlinearOnlyWithItsFirstTrial).steps)
+	h.upgrade(private.HoldsNeverStored, 0)
 	for range 2 { // the hold outlasts a restart, which holds nothing more
 		must(h.start().refresh(t.Context(), share.Flush))
 		h.store(newLife("new", 1, superlinearOnlyWithItsFirstTrial).steps)
@@ -301,9 +302,8 @@ func TestAnUpgradeKeepsTheHoldOfAMixedCurve(t *testing.T) {
 		l.runs(on(4, 8, 16), trial, withInput(2e9))
 	}
 	h := newHome(t)
-	must(0, h.db.InheritOnceFor(t.Context(), "", func() ([]string, error) { return nil, nil })) // as 0.10.0 has
 	h.store(newLife("old", 1, superlinearOnlyAsOneCurve).steps)
-	must(h.start().refresh(t.Context(), share.Flush))
+	must(h.upgrade(private.HoldsNeverStored, 1).refresh(t.Context(), share.Flush)) // from 0.10.0
 	h.store(newLife("new", 1, superlinearOnlyAsOneCurve).steps)
 	held, _ := h.published("old")
 	if summary, _ := h.published("new"); held != nil || len(summary.GetConfigurations()) != 3 {

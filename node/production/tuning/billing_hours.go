@@ -2,7 +2,6 @@ package tuning
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"time"
 
@@ -31,16 +30,12 @@ func checkBillingRate(rate float64) error {
 
 // recordRates stores what Slurm has billed for a run that has just been reported. The baseline's rate comes from the job's
 // table, but only if that is right about the run. It is outdated if Slurm has not shown its weights since an edit.
-func (l *ledger) recordRates(ctx context.Context, e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) error {
+func (l *ledger) recordRates(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) {
 	e.BillingRate, e.BaselineBillingRate = nil, nil
 	if r.BillingRate == nil {
-		return nil
+		return
 	}
-	bill, err := l.jobs.Bill(ctx, l.status.GetJob())
-	if err != nil {
-		return err
-	}
-	bill = jobs.Rebilled(bill, l.billing)
+	bill := jobs.Rebilled(l.jobs.Bill(l.status.GetJob()), l.billing)
 	listed, isListed := bill.Rate(jobs.Configuration(e.GetConfiguration()))
 	agrees := isListed && math.Abs(listed-r.GetBillingRate()) <= rateTolerance*listed
 	if r.GetBillingRate() > 0 || agrees { // Slurm records no billing for a free job, but may also just hide it
@@ -50,7 +45,6 @@ func (l *ledger) recordRates(ctx context.Context, e *karasuv1.TunedRun, r *karas
 	if rate, isKnown := bill.Rate(jobs.Configuration(l.status.GetBaseline())); isKnown && agrees && hasPresentBaseline {
 		e.BaselineBillingRate = &rate
 	}
-	return nil
 }
 
 // unitOfHours returns the unit of an entry without a price. It is "" if the entry has a price, or nothing that could be counted.

@@ -27,14 +27,12 @@ func (l *ledger) setTarget(ctx context.Context, r *karasuv1.BeginRunRequest, beg
 	if err != nil || searched == nil {
 		return err
 	}
-	predatesUpgrade := searched.GetStated() == nil
 	hasItsTarget := wasFromSearch && previousSeconds == searched.GetSettings().GetTargetSeconds()
-	startedFromSearch := !predatesUpgrade && (beginsTuning || hasItsTarget)
+	startedFromSearch := !searched.GetTargetOnRequest() && (beginsTuning || hasItsTarget)
 	if foundSize := searched.GetResult().GetConfiguration() != nil; !foundSize && !startedFromSearch {
 		return nil
 	}
-	// An upgrade must not give a target to a job that has been tuned without one.
-	if predatesUpgrade && !beginsTuning && !r.GetSearchTarget() {
+	if searched.GetTargetOnRequest() && !beginsTuning && !r.GetSearchTarget() {
 		return nil
 	}
 	stored, err := jobs.StoredGoal(searched, l.state)

@@ -233,9 +233,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 		if err := l.record(e, r); err != nil {
 			return nil, err
 		}
-		if err := l.recordRates(ctx, e, r); err != nil {
-			return nil, err
-		}
+		l.recordRates(e, r)
 		l.recordShortage(e, r)
 	}
 	if err := l.link(ctx, e, logs...); err != nil {

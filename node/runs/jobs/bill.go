@@ -57,28 +57,18 @@ func Rebilled(bill goal.Bill, sent *karasuv1.BillingRates) goal.Bill {
 	return merged
 }
 
-// Bill returns a job's table of rates. A search of release 0.14.0 has left its rates only in its logbook.
-func (l *Loader) Bill(ctx context.Context, job string) (goal.Bill, error) {
-	db, keepsRecords := l.from.(records)
-	if !keepsRecords || job == "" {
-		return nil, nil
-	}
-	if stored := db.JobRecord(job).GetBilling(); stored != nil {
-		return BillOf(stored.GetRates()), nil
-	}
-	logbook, err := db.GetLogbook(ctx, job)
-	return BillOf(logbook.GetTerms().GetScript().GetBillingRates()), err
-}
+// Bill returns a job's table of rates.
+func (l *Loader) Bill(job string) goal.Bill { return BillOf(l.record(job).GetBilling().GetRates()) }
 
 // Rebill stores [Rebilled] as a job's table of rates.
 func (l *Loader) Rebill(ctx context.Context, job string, sent *karasuv1.BillingRates) error {
 	if sent == nil || !l.KeepsRecords() {
 		return nil
 	}
-	before, err := l.Bill(ctx, job)
+	before := l.Bill(job)
 	after := Rebilled(before, sent)
-	if err != nil || maps.Equal(before, after) {
-		return err
+	if maps.Equal(before, after) {
+		return nil
 	}
 	stored := &karasuv1.BillingRates{Rates: map[string]float64{}}
 	for size, rate := range after {

@@ -80,23 +80,10 @@ func StoredGoal(searched *karasuv1.Search, tuned *karasuv1.StoredTuning) (out go
 	}
 	out.DeadlineCleared = given.GetClearTarget() && !given.GetSearchTarget()
 	out.SearchedInputBytes = searched.GetSettings().GetWorkload().GetInputBytes()
-	out.Searched, err = goalOfSearch(searched)
+	out.Searched, err = GoalOf(searched.GetStated())
 	unpriced, involvesCost := out.Searched.WithoutPrices()
 	out.Unpriced = involvesCost && searched.GetSettings().GetObjective() == unpriced.ObjectiveNames()
 	return out, err
-}
-
-func goalOfSearch(s *karasuv1.Search) (goal.Goal, error) {
-	if s.GetStated() != nil {
-		return GoalOf(s.GetStated())
-	}
-	// Earlier releases stored defaults as if the user had typed them: the candidates, and core hours without prices.
-	g, err := GoalOf(s.GetSettings())
-	g.Listed = goal.Sizes{}
-	if g.Tunable() {
-		g.Objectives = nil
-	}
-	return g, err
 }
 
 func possibleSizes(m *karasuv1.PossibleSizes) (sizes goal.Sizes, ifBilled []int) {

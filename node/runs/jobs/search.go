@@ -68,9 +68,9 @@ func (l *Loader) WithSearch(ctx context.Context, h history.History, tuned *karas
 	if h.Goal, err = StoredGoal(stored, tuned); err != nil {
 		return h, err
 	}
-	h.Goal.Bill, err = l.Bill(ctx, w.Job)
-	if err != nil || stored == nil {
-		return h, err
+	h.Goal.Bill = l.Bill(w.Job)
+	if stored == nil {
+		return h, nil
 	}
 	result := stored.GetResult()
 	var unavailable []model.Configuration

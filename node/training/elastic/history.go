@@ -31,7 +31,7 @@ type Finished struct {
 	// Summary is what other jobs can learn; nothing unless it is informative.
 	Summary elastic.Summary `json:"summary"`
 	// WithoutAddedGPUs is the summary as it was recorded, if Summary has GPUs that only a later catalog knew. Otherwise it is nil.
-	WithoutAddedGPUs *elastic.Summary `json:"-"`
+	WithoutAddedGPUs *elastic.Summary `json:"without_added_gpus,omitempty"`
 }
 
 // slight says that the job tells nothing of how speed grows, not even beside others.

@@ -72,17 +72,6 @@ func (s *Service) CheckMachine(j elastic.Job) error {
 	return nil
 }
 
-// unsaidGPUs are those that a worker has by its machine type where nobody said how many, neither
-// the user nor an earlier version of this service; 0 where somebody did. Schedulers know what their
-// pods have.
-func (s *Service) unsaidGPUs(j elastic.Job) int {
-	if j.NoGPU || j.Origin != "" || j.Current.Workers.Pod.GPU > 0 {
-		return 0
-	}
-	m, _ := s.machine(j) // none on one that is not known, as with a job that starts on it
-	return m.GPUs
-}
-
 // machine looks up the machine type of a job; false where none is told or known.
 func (s *Service) machine(j elastic.Job) (m catalog.MachineType, known bool) {
 	if s.Machine == nil || j.MachineType == "" {

@@ -8,6 +8,7 @@ import (
 	service "github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/elastic"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 // TestOnMachine: what nobody asked for fits on the machine type; what does not is said.
@@ -122,6 +123,9 @@ func TestJobsWithoutTheirGPUsStillTeach(t *testing.T) {
 		}
 	}
 	finish(before, "finished")
+	if err := service.MigrateGPUs(t.Context(), store.Store.(*private.DB), catalog.Builtin(), func(int, int) {}); err != nil {
+		t.Fatal(err)
+	}
 	s := newService(t, service.Options{Store: store, Now: c.Now, Machine: catalog.Builtin().Lookup})
 	if state, err := s.Job("runs"); err != nil || state.Plan.Workers.Pod.GPU != 1 {
 		t.Errorf("plan of one that runs: %+v, %v", state.Plan, err)

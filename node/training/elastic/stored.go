@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -111,9 +110,6 @@ func (s *Service) restore(ctx context.Context) error {
 		if len(j.Decisions) == 0 { // of an earlier version, if there are any
 			held.failed = true
 		}
-		if n := s.unsaidGPUs(state.Job); n > 0 {
-			state = state.WithGPUs(n)
-		}
 		state.Price = cmp.Or(s.price(state.Job), state.Price)
 		if err := s.controller.RestoreJob(state); err != nil {
 			return err
@@ -134,10 +130,9 @@ func (s *Service) restore(ctx context.Context) error {
 		}); err != nil {
 			return err
 		}
-		if job := f.State.Job; s.unsaidGPUs(job) > 0 && catalog.AddedLater(job.Topic.Infrastructure, job.MachineType) {
-			f.WithoutAddedGPUs = new(f.Summary.WithState(f.State))
+		if f.WithoutAddedGPUs != nil {
+			*f.WithoutAddedGPUs = f.WithoutAddedGPUs.WithState(f.State)
 		}
-		f.Summary = f.Summary.WithGPUs(s.unsaidGPUs(f.State.Job))
 		f.Summary = f.Summary.WithState(f.State)
 		s.finished = append(s.finished, &f)
 	}

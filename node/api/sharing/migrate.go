@@ -2,6 +2,8 @@ package sharing
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,6 +16,8 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
+// This file has the migrations of holds and approvals, which package migration calls. Each may be repeated.
+//
 // Releases up to 0.13.0 stored no doubts, so an upgrade from one of them finds its holds by applying its rules, once.
 // Later releases store theirs, and add nothing to this file.
 
@@ -128,52 +132,45 @@ func (s *Service) doubtsBy(ctx context.Context, rule formerRule, w formerRuns) (
 	return append(doubts, s.judgeCurves(ctx, w.style, runs, summary.Points, group.FittedPoints(withOwnNames, rule.fit))...)
 }
 
-// formerHolds are those that an upgrade has found.
-type formerHolds struct {
-	// byID is keyed by [holdID].
-	byID map[string][]heldDoubt
-	// undecided are the IDs of the doubts that have no decision yet.
-	undecided []string
-}
-
-// findFormerHolds returns the doubts that held a workload, or that the user had approved, under the release that ran last.
+// MigrateHolds stores the doubts that held a workload, or that the user had approved, under the release that ran last.
 // That release applied the rules whose holds the database has not inherited yet, and kept a decision on each doubt of
 // an older rule that still mattered. If it ran after a downgrade, it may have been any release, so all rules apply.
-func (s *Service) findFormerHolds(ctx context.Context, coverage private.HoldCoverage) (formerHolds, error) {
-	out := formerHolds{byID: map[string][]heldDoubt{}}
+// It must precede every other use of the service that checks runs.
+func (s *Service) MigrateHolds(ctx context.Context, notes private.HoldNotes, progress func(done, total int)) error {
+	if notes.Coverage == private.HoldsComplete {
+		return nil
+	}
 	approvals, err := s.private.Approvals(ctx)
 	if err != nil {
-		return out, err
+		return err
 	}
 	decisions, wasApplied := approvals.Decisions(), map[string]bool{}
 	for _, rule := range formerRules {
-		if coverage == private.HoldsInterrupted || !s.private.HasInherited(rule.change) {
+		if notes.Coverage == private.HoldsInterrupted || !notes.Inherited[rule.change] {
 			wasApplied[rule.change] = true
 		}
 	}
 	if len(wasApplied) == 0 && len(decisions) == 0 {
-		return out, nil
+		return nil
 	}
 	workloads, err := s.private.Workloads(ctx)
-	if err != nil {
-		return out, err
+	if err := errors.Join(err, s.loadHolds(ctx)); err != nil {
+		return err
 	}
-	for _, w := range workloads {
+	for i, w := range workloads {
 		held, err := s.formerHoldsOf(ctx, w, wasApplied, decisions)
 		if err != nil {
-			return out, err
+			return err
 		}
-		for _, h := range held {
-			out.byID[holdID(w.Workload)] = append(out.byID[holdID(w.Workload)], h)
-			if id := h.doubt().ID(w.Workload); decisions[id] == private.Undecided {
-				out.undecided = append(out.undecided, id)
-			}
-		}
+		s.holds.mu.Lock()
+		s.holds.inherit(holdID(w.Workload), held)
+		s.holds.mu.Unlock()
+		progress(i+1, len(workloads))
 	}
-	return out, nil
+	return s.holds.save(ctx)
 }
 
-// formerHoldsOf is [Service.findFormerHolds] for one workload. wasApplied is keyed by the changes of rules.
+// formerHoldsOf returns the doubts that [Service.MigrateHolds] stores for one workload. wasApplied is keyed by the changes of rules.
 func (s *Service) formerHoldsOf(ctx context.Context, c private.WorkloadCount, wasApplied map[string]bool, decisions map[string]private.Decision) (held []heldDoubt, err error) {
 	w := c.Workload
 	runs, err := s.formerRunsOf(ctx, w)
@@ -216,16 +213,29 @@ func hasDecision(w model.Workload, runs []model.Run, decisions map[string]privat
 		slices.ContainsFunc(runs, func(r model.Run) bool { return r.Doubt != "" && isDecided(doubt.OfSource(r.Doubt)) })
 }
 
-// markInherited ends the upgrade, once its holds are stored. It also leaves the notes of release 0.13.0, so that this
-// would hold the same workloads after a downgrade. If it is interrupted, the next start finds the holds again.
-func (f formerHolds) markInherited(ctx context.Context, db *private.DB) error {
-	if err := db.Decide(ctx, f.undecided, private.Inherited); err != nil {
+// MigrateApprovals gives each approval of release 0.7.0, which noted no runs, the present ones. It must follow [Service.MigrateHolds].
+func (s *Service) MigrateApprovals(ctx context.Context, progress func(done, total int)) error {
+	approvals, approvalsErr := s.private.Approvals(ctx)
+	workloads, err := s.private.Workloads(ctx)
+	if err := errors.Join(approvalsErr, err); err != nil {
 		return err
 	}
-	for _, rule := range formerRules {
-		if err := db.InheritOnceFor(ctx, rule.change, func() ([]string, error) { return nil, nil }); err != nil {
+	if !slices.Contains(slices.Collect(maps.Values(approvals.Decisions())), private.Dismissed) {
+		return nil
+	}
+	noted := approvals.WithRuns()
+	for i, w := range workloads {
+		if noted[approvedRunsID(w.Workload)] {
+			continue
+		}
+		all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
+		if err != nil {
 			return err
 		}
+		if err := s.approveRuns(ctx, all.where(finding.isDismissed)); err != nil {
+			return err
+		}
+		progress(i+1, len(workloads))
 	}
-	return db.CompleteHolds()
+	return nil
 }
