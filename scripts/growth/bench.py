@@ -29,7 +29,7 @@ CLUSTER = "--machine-type m5.xlarge --nodes 5"
 QUERIES = {
     "`status`": "status",
     "`runs list --limit 10`": "runs list --limit 10",
-    "`workloads list`": "workloads list",
+    "`jobs list`": "jobs list",
     "`recommend`": f"recommend --job job-0 {TOPIC}",
     "`recommend`, another job each time": f"recommend --job job-{{}}0 {TOPIC}",
     "`predict`": f"predict --job job-0 {CLUSTER}",

@@ -38,7 +38,7 @@ func (o *organisation) reportViT() {
 func (o *organisation) plansViT(globalBatch, nodes int, says ...string) {
 	o.t.Helper()
 	out, reason, code := o.run("elastic", "plan", "--infrastructure", "aws-ec2", "--framework", "pytorch", "--algorithm", "vit", "--mode", "allreduce",
-		"--machine-type", "g5.12xlarge", "--global-batch", fmt.Sprint(globalBatch), "--steps", "100000", "--deadline", "8h", "--max-workers", "12", "--format", "sbatch")
+		"--machine-type", "g5.12xlarge", "--global-batch", fmt.Sprint(globalBatch), "--steps", "100000", "--target", "8h", "--max-workers", "12", "--format", "sbatch")
 	if want := fmt.Sprintf("--nodes=%d --gpus-per-node=4\n", nodes); code != 0 || out != want {
 		o.t.Errorf("batch %d: exit %d, %q, want %q: %s", globalBatch, code, out, want, reason)
 	}

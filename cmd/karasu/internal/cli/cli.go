@@ -65,7 +65,7 @@ type cli struct {
 	Import ingest.ImportCmd    `cmd:"" help:"Import event logs or run tables." heading:"Manage run history"`
 	Watch  ingest.WatchCmd     `cmd:"" help:"Import new logs as they arrive."`
 	Runs   runs.Cmd            `cmd:"" help:"List, show or delete stored runs."`
-	Jobs   ingest.WorkloadsCmd `cmd:"" aliases:"workloads" help:"List, show, change and delete jobs."`
+	Jobs   ingest.WorkloadsCmd `cmd:"" help:"List, show, change and delete jobs."`
 	Export runs.ExportCmd      `cmd:"" help:"Export stored runs as a table."`
 
 	Share   share.Cmd         `cmd:"" help:"Preview, approve or retract published data." heading:"Share with other organisations"`
@@ -220,7 +220,6 @@ func newParser(c *cli, stdout, stderr io.Writer, ignored ...string) (*kong.Kong,
 		kong.Name("karasu"),
 		kong.Description("Size Spark, Slurm and training jobs from your runs and peers' summaries."),
 		kong.Help(printHelp),
-		kong.PostBuild(applySpellings),
 		cmdutil.DurationMapper(),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { panic(exited(code)) }),

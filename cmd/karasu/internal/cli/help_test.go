@@ -115,25 +115,14 @@ func TestCommonFlags(t *testing.T) {
 }
 
 func TestEachIdeaHasOneSpelling(t *testing.T) {
-	commands := commandsByName(t)
-	for _, s := range spellings {
-		for name, command := range commands {
-			if flagNamed(command, s.former) != nil {
-				t.Errorf("%s shows --%s; spell it --%s", name, s.former, s.name)
-			}
-		}
-		for _, name := range s.commands {
-			if commands[name] == nil {
-				t.Fatalf("%s is not a command", name)
-			}
-			flag := flagNamed(commands[name], s.name)
-			if flag == nil || !slices.Contains(flag.Aliases, s.former) {
-				t.Errorf("%s does not accept both --%s and --%s", name, s.name, s.former)
-			}
-			for _, words := range []string{name, strings.Fields(name)[0]} {
-				if slices.Contains(strings.FieldsFunc(helpOf(t, words+" --help"), endsFlag), "--"+s.former) {
-					t.Errorf("the help of %s mentions --%s; spell it --%s", words, s.former, s.name)
-				}
+	spellings := map[string]string{
+		"deadline": "target", "scale-outs": "nodes", "current": "baseline", "data-size": "input", "failures": "failure-rate", "alone": "solo", "file": "catalog",
+	}
+	for name, command := range commandsByName(t) {
+		help := strings.FieldsFunc(helpOf(t, name+" --help"), endsFlag)
+		for other, spelling := range spellings {
+			if flagNamed(command, other) != nil || slices.Contains(help, "--"+other) {
+				t.Errorf("%s has or mentions --%s; spell it --%s", name, other, spelling)
 			}
 		}
 	}

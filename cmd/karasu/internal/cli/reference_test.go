@@ -81,7 +81,7 @@ func conventions() string {
 		cmdutil.ExitOK:          "The command succeeded",
 		cmdutil.ExitFailed:      "It failed, or a check such as `doctor` or `fsck` found a fault",
 		cmdutil.ExitUsage:       "Its flags or arguments are wrong",
-		cmdutil.ExitUnreachable: "The daemon is unreachable, or could not be started",
+		cmdutil.ExitUnreachable: "The daemon is unreachable, could not be started, or is [too old](api.md#api-level)",
 		cmdutil.ExitInUse:       "A running daemon is using the home, which the command needs for itself",
 		cmdutil.ExitBadHome:     "The daemon's home is missing, misconfigured or corrupt, so a restart does not help",
 	} {
@@ -105,18 +105,6 @@ func TestReference(t *testing.T) {
 	for _, command := range root.Leaves(true) {
 		page.WriteString(commandSection(command, describedBy))
 	}
-	page.WriteString("\n## Former spellings\n\nThese still work, but help does not show them.\n\n| Former | Current | Commands |\n|---|---|---|\n")
-	for _, s := range spellings {
-		fmt.Fprintf(&page, "| `--%s` | `--%s` | `%s` |\n", s.former, s.name, strings.Join(s.commands, "`, `"))
-	}
-	_ = kong.Visit(root, func(v kong.Visitable, next kong.Next) error { // the visitor returns no error
-		if command, ok := v.(*kong.Node); ok {
-			for _, alias := range command.Aliases {
-				fmt.Fprintf(&page, "| `%s` | `%s` | `%s` |\n", alias, command.Name, commandName(command))
-			}
-		}
-		return next(nil)
-	})
 	const file = repository + "/docs/reference/cli.md"
 	if os.Getenv("KARASU_UPDATE") != "" {
 		write(t, file, page.String())

@@ -42,7 +42,7 @@ type elasticPlanCmd struct {
 	MaxPodCPU      cores     `name:"max-pod-cpu" help:"Maximum cores of one pod." placeholder:"CORES"`
 	MaxPodMemory   podMemory `help:"Maximum memory of one pod." placeholder:"SIZE"`
 
-	Deadline   cmdutil.Duration `help:"Choose the cheapest size that finishes this long after the job's start, such as 12h." placeholder:"TIME" aliases:"target"`
+	Target     cmdutil.Duration `help:"Choose the cheapest size that finishes this long after the job's start, such as 12h." placeholder:"TIME"`
 	Budget     cmdutil.USD      `help:"Choose the fastest size that keeps the whole job within this cost." placeholder:"USD"`
 	FixedSize  bool             `help:"Plan the next run of a job that cannot resize while running."`
 	Format     string           `help:"Print the next run's size for a launcher: torchrun, sbatch or env. Implies --fixed-size." words:"torchrun,sbatch,env" placeholder:"NAME"`
@@ -83,7 +83,7 @@ func (c elasticPlanCmd) message() *karasuv1.ElasticJob {
 		Bounds: &karasuv1.ElasticBounds{
 			MinWorkers: uint32(c.MinWorkers), MaxWorkers: uint32(c.MaxWorkers), WorkerMultiple: uint32(c.WorkerMultiple),
 			MinServers: uint32(c.MinServers), MaxServers: uint32(c.MaxServers), MaxGpus: uint32(min(c.MaxGPUs, 1<<31)), MaxPodCpu: float64(c.MaxPodCPU), MaxPodMemory: float64(c.MaxPodMemory),
-			DeadlineSeconds: float64(c.Deadline), BudgetUsd: float64(c.Budget),
+			DeadlineSeconds: float64(c.Target), BudgetUsd: float64(c.Budget),
 		},
 		Current: &karasuv1.ElasticPlan{
 			Workers: &karasuv1.ElasticGroup{Replicas: uint32(c.Workers), Pod: &karasuv1.ElasticResources{Cpu: float64(c.WorkerCPU), Memory: float64(c.WorkerMemory), Gpu: (*uint32)(c.WorkerGPU)}},

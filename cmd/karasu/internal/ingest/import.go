@@ -11,7 +11,7 @@ import (
 // ImportCmd is the command karasu import.
 type ImportCmd struct {
 	CSV     importCSVCmd     `cmd:"" name:"csv" help:"Import runs from CSV or TSV files."`
-	JSONL   importJSONLCmd   `cmd:"" name:"jsonl" aliases:"json" help:"Import runs from JSON lines or a JSON list."`
+	JSONL   importJSONLCmd   `cmd:"" name:"jsonl" aliases:"json" help:"Import runs from JSON lines or a JSON list. import json is the same command."`
 	Parquet importParquetCmd `cmd:"" help:"Import runs from Parquet files or folders."`
 	XLSX    importXLSXCmd    `cmd:"" name:"xlsx" help:"Import runs from Excel workbooks."`
 

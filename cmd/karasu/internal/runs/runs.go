@@ -17,7 +17,7 @@ import (
 type Cmd struct {
 	List   runsListCmd   `cmd:"" help:"List stored runs, oldest first."`
 	Show   runsShowCmd   `cmd:"" help:"Show the details of one run."`
-	Delete runsDeleteCmd `cmd:"" aliases:"rm" help:"Delete stored runs and remove them from searches."`
+	Delete runsDeleteCmd `cmd:"" help:"Delete stored runs and remove them from searches."`
 	Prune  runsPruneCmd  `cmd:"" help:"Delete old runs that tuning and backtests no longer need."`
 }
 

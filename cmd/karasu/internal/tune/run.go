@@ -28,7 +28,7 @@ import (
 type RunCmd struct {
 	Command         []string            `arg:"" help:"The job's command, after --."`
 	Job             string              `help:"Name of the job." placeholder:"NAME" required:""`
-	Target          *targetFlag         `help:"Deadline, such as 30m; 0 clears it. Default: the last one given, or 1.5 times the baseline's runtime." placeholder:"TIME" aliases:"deadline"`
+	Target          *targetFlag         `help:"Deadline, such as 30m; 0 clears it. Default: the last one given, or 1.5 times the baseline's runtime." placeholder:"TIME"`
 	Baseline        *cmdutil.ConfigFlag `help:"Size without tuning, such as 8xm5.xlarge. Default: that of spark-submit, the Slurm job or the job's latest run." placeholder:"CONFIG" xor:"baseline"`
 	FirstSize       bool                `help:"Start a new job at the size that karasu recommend gives it, and keep that as its baseline. Needs --algorithm." xor:"baseline"`
 	Input           cmdutil.ByteSize    `help:"Input size of this run, such as 200GB. Default: read from the event log afterwards." placeholder:"SIZE"`
