@@ -82,31 +82,25 @@ func (a *Advisor) claimSpare(ctx context.Context, t *session, next *karasuv1.Sug
 
 // TrialService returns the service that directs the trials of karasu search run. A daemon needs only one.
 func (a *Advisor) TrialService() karasuv1connect.TrialServiceHandler {
-	return searches.NewDirector(trialBackend{&a.searches, a}, a.Now)
+	return searches.NewDirector(&a.searches, a.openForTrials, a.Now)
 }
 
-// trialBackend lets a director use the advisor's searches.
-type trialBackend struct {
-	*searches.Keeper
-	advisor *Advisor
-}
-
-// Open implements [searches.Backend].
-func (b trialBackend) Open(ctx context.Context, job string) (*searches.Session, error) {
-	t, unlock, err := b.advisor.openLocked(ctx, job)
+// openForTrials is a [searches.Opener].
+func (a *Advisor) openForTrials(ctx context.Context, job string) (*searches.Session, error) {
+	t, unlock, err := a.openLocked(ctx, job)
 	if err != nil {
 		return nil, err
 	}
 	evaluate := func(ctx context.Context) (*karasuv1.SearchState, searches.Gate, error) {
-		if err := b.advisor.jobs.Rebill(ctx, t.workload.Job, t.Billing()); err != nil {
+		if err := a.jobs.Rebill(ctx, t.workload.Job, t.Billing()); err != nil {
 			return nil, searches.Gate{}, err
 		}
-		ev, state, err := b.advisor.evaluatedState(ctx, t)
+		ev, state, err := a.evaluatedState(ctx, t)
 		if err != nil {
 			return nil, searches.Gate{}, err
 		}
 		return state, ev.gate, nil
 	}
-	save := func(ctx context.Context) error { return b.Save(ctx, t.Search) }
+	save := func(ctx context.Context) error { return a.searches.Save(ctx, t.Search) }
 	return &searches.Session{Search: t.Search, Evaluate: evaluate, Save: save, Close: unlock}, nil
 }

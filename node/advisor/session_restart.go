@@ -15,7 +15,7 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// maxDeletedTrials bounds the trials that a command of release 0.11.0 has deleted, and sends for a comparison.
+// maxDeletedTrials bounds the trials that a command has deleted, and sends for a comparison.
 const maxDeletedTrials = 100
 
 // planRestart returns what a new search takes the place of, and the part of its job that it may rely on.

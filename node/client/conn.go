@@ -37,6 +37,8 @@ type Options struct {
 	RootCAs *x509.CertPool
 	// StartCommand is suggested when the daemon is unreachable; the default is "karasu daemon".
 	StartCommand string
+	// Level, if set, precedes every unary request.
+	Level *LevelCheck
 }
 
 // IsUserToken reports, without a request, whether a token was issued to a site's user.
@@ -94,6 +96,9 @@ type Constructor[T any] = func(connect.HTTPClient, string, ...connect.ClientOpti
 func Service[T any](c *Conn, construct Constructor[T]) T {
 	intercept := func(next connect.UnaryFunc) connect.UnaryFunc {
 		return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+			if err := c.checkLevel(ctx); err != nil {
+				return nil, err
+			}
 			if c.options.Token != "" {
 				req.Header().Set("Authorization", "Bearer "+c.options.Token)
 			}

@@ -23,7 +23,7 @@ const (
 	InCoreHours    = CostUnit(goal.CoreHours)
 )
 
-// UnitOfSearch returns that of a search. A daemon of release 0.14.0 or earlier states none.
+// UnitOfSearch returns that of a search.
 func UnitOfSearch(s *karasuv1.SearchState) CostUnit {
 	if s.GetCostBasis() != "" {
 		return InDollars

@@ -22,14 +22,14 @@ const (
 // UnknownVersionStart is the start, in Unix milliseconds, of a version that follows only runs without dates in an export of release 0.11.0.
 const UnknownVersionStart = 1
 
-// CurrentVersion returns the number of the version whose runs count.
+// CurrentVersion returns the number of the version whose runs count, or 0 if the workload lists none.
 func CurrentVersion(w *karasuv1.JobWorkload) uint32 {
 	for _, v := range w.GetVersions() {
 		if v.GetCurrent() {
 			return v.GetNumber()
 		}
 	}
-	return uint32(len(w.GetVersions())) // a daemon of release 0.11.0 marks none
+	return 0
 }
 
 // VersionBegins is the line that tells a user of a job's new version. evidence is a clause.

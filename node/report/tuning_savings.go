@@ -104,11 +104,7 @@ func SavingsHeadline(s *karasuv1.RealisedSavings) string {
 		Counted(s.GetTrials(), "trial"), Counted(s.GetFailures(), "failure"), Counted(s.GetDeadlineMisses(), "missed deadline"))
 	if n := uncomparedRuns(s); n > 0 {
 		text += fmt.Sprintf(", %s of unknown cost", Number(n))
-		reason := s.GetUncomparedReason()
-		if len(s.GetHours()) == 0 { // release 0.14.0 and earlier ones state only this
-			reason = cmp.Or(reason, s.GetWithheldReason())
-		}
-		if reason != "" {
+		if reason := s.GetUncomparedReason(); reason != "" {
 			text += " (" + Clean(reason) + ")"
 		}
 	}

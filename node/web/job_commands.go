@@ -14,7 +14,7 @@ func (s *site) isOnSlurm(ctx context.Context, j *karasuv1.JobAnalysis) bool {
 	if j.GetRequest() != nil || j.GetInfrastructure() == "slurm" || j.GetFramework() == "slurm" {
 		return true
 	}
-	// An old daemon has no logbooks, and its jobs get the general command. Only a search on Slurm stores a sizing.
+	// Without a logbook, the job gets the general command. Only a search on Slurm stores a sizing.
 	res, _ := call(ctx, s.trials.GetLogbook, &karasuv1.GetLogbookRequest{Job: j.GetJob(), SetupOnly: true})
 	return bytes.HasPrefix(res.GetLogbook().GetSetup().GetSizing(), []byte("{"))
 }

@@ -16,7 +16,7 @@ type versionRow struct {
 	IsCurrent bool
 }
 
-// versions returns nothing for a job with only one, or if the daemon is too old to know them.
+// versions returns nothing for a job with only one.
 func (s *site) versions(ctx context.Context, job string) (rows []versionRow) {
 	res, _ := call(ctx, s.details.GetJob, &karasuv1.GetJobRequest{Job: job, WithoutPublication: true})
 	for i, w := range res.GetDetails().GetWorkloads() {

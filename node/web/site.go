@@ -186,8 +186,6 @@ func explain(err error, back string) *page {
 		p.Title, status = "Invalid value", http.StatusBadRequest
 	case connect.CodePermissionDenied, connect.CodeUnauthenticated:
 		p.Title, status = "The API token does not allow this", http.StatusForbidden
-	case connect.CodeUnimplemented:
-		p.Title, p.Text = "The daemon is out of date", "Restart it with the same version as karasu ui."
 	}
 	return p.page(status)
 }

@@ -44,14 +44,17 @@ func (s Spool) lastGood(r *karasuv1.BeginRunRequest) *karasuv1.BeginRunResponse 
 		return new(karasuv1.BeginRunResponse)
 	}
 	a, control := new(karasuv1.BeginRunResponse), new(karasuv1.BeginRunResponse)
-	if s.dir == "" || read(s.lastGoodFile(r), a) != nil || a.GetBaseline() == nil || checkAnswer(a) != nil {
-		a = &karasuv1.BeginRunResponse{Configuration: r.GetBaseline(), LastGood: r.GetBaseline(), Baseline: r.GetBaseline()}
+	if s.dir == "" || read(s.lastGoodFile(r), a) != nil || checkAnswer(a) != nil {
+		a.Reset()
+	}
+	if a.GetBaseline() == nil { // such a record only gives a size to a command that states none
+		own := cmp.Or(r.GetBaseline(), a.GetConfiguration())
+		a = &karasuv1.BeginRunResponse{Configuration: own, LastGood: own, Baseline: own}
 	}
 	if r.GetInputBytes() > 0 && a.GetConfiguration().GetScaleOut() < a.GetBaseline().GetScaleOut() { // only the daemon knows which inputs that size covers
 		a.Configuration, a.LastGood = a.GetBaseline(), a.GetBaseline()
 	}
 	if s.dir != "" && read(s.controlFile(r.GetJob()), control) == nil {
-		dropAllocation(r, control)
 		a.Baseline = cmp.Or(a.GetBaseline(), control.GetBaseline())
 		if a.Configuration, a.LastGood = a.GetBaseline(), a.GetBaseline(); checkAnswer(control) == nil && proto.Equal(a.GetBaseline(), control.GetBaseline()) && !r.GetNoTrial() {
 			a.Configuration = control.GetConfiguration()
@@ -73,7 +76,6 @@ func (s Spool) store(file string, a proto.Message) error {
 // setLastGood records what to use if the daemon is unreachable next time.
 func (j *Job) setLastGood(r *karasuv1.BeginRunRequest, baseline, good *karasuv1.Configuration, deadline float64) error {
 	a := &karasuv1.BeginRunResponse{Configuration: good, LastGood: good, Baseline: baseline, TargetSeconds: deadline, BaselineFromSearch: j.baselineFromSearch}
-	dropAllocation(r, a)
 	err := j.Spool.store(j.Spool.lastGoodFile(r), a)
 	if err == nil && hasPlaceholders(j.Command) { // later runs may omit the baseline, and cannot start without a configuration
 		err = j.Spool.store(j.Spool.lastGoodFile(&karasuv1.BeginRunRequest{Job: r.GetJob(), VaryMachineType: r.GetVaryMachineType()}), a)

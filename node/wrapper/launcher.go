@@ -34,8 +34,6 @@ type Launcher struct {
 	Waits bool
 	// Stoppable is true if a trial can be stopped: by cancelling its Slurm job, or because its job ends with its command.
 	Stoppable bool
-	// IgnoresStoppable is true if the user has called the command stoppable, but its job would continue.
-	IgnoresStoppable bool
 	// Slurm is true for sbatch, srun and salloc. HidesSlurm is true for another command that calls one
 	// of them, and whose time therefore includes the wait in the queue.
 	Slurm, HidesSlurm bool
@@ -81,11 +79,7 @@ func newLauncher(job Job, stoppable *bool) (*Launcher, error) {
 	}
 	if l.Stoppable && outlivesCommand {
 		_, program := splitPrefix(l.Words)
-		name := filepath.Base(program[0])
-		if name != "sky" { // released versions accept the flag for sky, so scripts may pass it
-			return nil, fmt.Errorf("--stoppable: the job continues when %s is ended; use a script that cancels the job on SIGTERM", name)
-		}
-		l.Stoppable, l.IgnoresStoppable = false, true
+		return nil, fmt.Errorf("--stoppable: the job continues when %s is ended; use a script that cancels the job on SIGTERM", filepath.Base(program[0]))
 	}
 	return l, nil
 }

@@ -12,19 +12,6 @@ import (
 // Without a search, tuning counts nodes. It resizes neither a job that states no number of nodes nor a single process.
 // Such a job reports what Slurm has allocated to it, which prices its run. Package tuning has the daemon's part.
 
-// dropAllocation corrects an answer of release 0.13.0, which gave a single process the part of its node that an earlier
-// run had got. Its sizes then count the node that the job asks for.
-func dropAllocation(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) {
-	if !r.GetAcceptsAllocation() || answer.GetBaselineFromSearch() || answer.GetBaseline().GetScaleOut() != 1 {
-		return
-	}
-	for _, size := range []*karasuv1.Configuration{answer.GetBaseline(), answer.GetConfiguration(), answer.GetLastGood()} {
-		if part, isPart := catalog.ParsePart(size.GetMachineType()); isPart && part.Node == r.GetBaseline().GetMachineType() {
-			size.MachineType = part.Node
-		}
-	}
-}
-
 // explainLackOfNodes words the answer for a job without a size, and returns the obstacle that the user should read.
 func (c *slurmCommand) explainLackOfNodes(answer *karasuv1.BeginRunResponse, obstacle string) string {
 	if lacksNodes := answer.GetBaseline() == nil && c.own.Nodes() == 0; !lacksNodes {
@@ -42,7 +29,7 @@ func (c *slurmCommand) explainLackOfNodes(answer *karasuv1.BeginRunResponse, obs
 }
 
 // addAllocation states what a job that is never resized has got, as the only size that its command can have.
-// An older daemon does nothing with that, whereas it would begin to tune a job from a reported configuration.
+// As the run's configuration, it would become the job's baseline.
 func (c *slurmCommand) addAllocation(run *karasuv1.FinishRunRequest, end Ending) {
 	r := run.GetRun()
 	hasNoSize := run.GetConfiguration() == nil

@@ -196,7 +196,7 @@ type Handover struct {
 
 // is also recognises the objection of a value that was not made here, and so has only the clause.
 func (h Handover) is(o rationale.Objection) bool {
-	return rationale.ObjectionIn(&karasuv1.ProductionSize{Objection: h.Objection, ObjectionKind: string(h.kind)}) == o
+	return h.kind == o
 }
 
 // WasLost reports whether the objection is a production run that was lost on the answer.

@@ -3,8 +3,6 @@ package wrapper
 import (
 	"bytes"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -104,30 +102,6 @@ func TestPartitionIsSetOnlyIfItIsTheMachineType(t *testing.T) {
 		if got := strings.Join(l.Command(&karasuv1.Configuration{MachineType: c.machineType, ScaleOut: 2}), " "); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
-	}
-}
-
-func TestTrialsOfAnEarlierReleaseThatTimedTheQueueAreFound(t *testing.T) {
-	spool := NewSpool(t.TempDir(), "")
-	for job, files := range map[string][2]string{
-		"queued":   {`"Argv": ["/usr/bin/sbatch", "--wait", "md.sh"]`, `"Kind": "completed"`},
-		"stated":   {`"Argv": ["srun", "md"]`, `"Kind": "completed", "StatedSeconds": 6`},
-		"no run":   {`"Argv": ["srun", "md"]`, `"Kind": "interrupted"`},
-		"measured": {`"Argv": ["srun", "md"], "Slurm": {}`, `"Kind": "completed"`},
-		"other":    {`"Argv": ["mpirun", "md"]`, `"Kind": "completed"`},
-	} {
-		dir := filepath.Join(spool.dir, searchesDir, digest(job), "1-a")
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		for name, text := range map[string]string{orderFile: `{"Env": ["KARASU_JOB=` + job + `"], ` + files[0] + "}", endingFile: `{"WallSeconds": 42, ` + files[1] + "}"} {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	if got := spool.QueueTimedRuns(); len(got) != 1 || got[0] != (QueueTimedRun{"queued", 42}) {
-		t.Errorf("got %+v", got)
 	}
 }
 

@@ -98,26 +98,3 @@ func (t *Trial) UnfollowedJob(end Ending) string {
 	}
 	return ""
 }
-
-// QueueTimedRun is a trial of release 0.5.0, which took the time of sbatch, srun or salloc for the job's.
-type QueueTimedRun struct {
-	Job     string
-	Seconds float64
-}
-
-// queueTimedRun returns the trial's run if its time may include a wait in Slurm's queue.
-func (t *Trial) queueTimedRun() (_ QueueTimedRun, found bool) {
-	var o order
-	var end Ending
-	if readJSON(t.path(orderFile), &o) != nil || readJSON(t.path(endingFile), &end) != nil || len(o.Argv) == 0 {
-		return QueueTimedRun{}, false
-	}
-	usedSlurm := newPlainCommand(o.Argv, Site{}, func(string) string { return "" }).hidesSlurm
-	const prefix = "KARASU_JOB="
-	at := slices.IndexFunc(o.Env, func(variable string) bool { return strings.HasPrefix(variable, prefix) })
-	knewSlurm := o.Slurm != nil || o.HidesSlurm
-	if !usedSlurm || knewSlurm || !end.Kind.isRun() || end.StatedSeconds > 0 || at < 0 {
-		return QueueTimedRun{}, false
-	}
-	return QueueTimedRun{o.Env[at][len(prefix):], end.WallSeconds}, true
-}

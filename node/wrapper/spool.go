@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -21,6 +20,7 @@ import (
 
 // The layout of a spool:
 //
+//	format                   the number of this layout: see [Spool.Migrate]
 //	pending/TIME-ID/lock     held by the process that runs or reports the run
 //	pending/TIME-ID/report   a PendingRun
 //	pending/TIME-ID/events/  the event log, if the wrapper enabled it
@@ -52,18 +52,11 @@ type Spool struct{ dir string }
 // NewSpool returns the spool under an absolute data folder for the daemon at a URL. The empty
 // URL is the home's own daemon.
 func NewSpool(dataDir, api string) Spool {
-	named := func(name string) Spool { return Spool{filepath.Join(dataDir, "spool", name)} }
+	spools := filepath.Join(dataDir, "spool")
 	if api == "" {
-		return named(localName)
+		return Spool{filepath.Join(spools, localName)}
 	}
-	// A slash after the URL names the same daemon. Earlier releases kept a spool for each spelling.
-	plain := strings.TrimRight(api, "/")
-	for _, spelling := range []string{api, plain, plain + "/"} {
-		if _, err := os.Stat(named(digest(spelling)).dir); err == nil {
-			return named(digest(spelling))
-		}
-	}
-	return named(digest(plain))
+	return Spool{filepath.Join(spools, remoteName(spools, api))}
 }
 
 // HasRemoteSpool reports whether a data folder has the spool of a daemon other than the home's own.

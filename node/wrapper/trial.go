@@ -204,9 +204,6 @@ func (t *Trial) Logs(ctx context.Context, end Ending) (logs []*karasuv1.Executio
 	return findLogs(ctx, &karasuv1.PendingRun{Report: report, LogDir: o.LogDir, SearchedUnixMillis: since.UnixMilli()}), true
 }
 
-// DeleteLogs deletes the event logs that were written only for the trial.
-func (t *Trial) DeleteLogs() error { return os.RemoveAll(t.path(eventsDir)) }
-
 // Remove deletes the trial from its journal.
 func (t *Trial) Remove() error {
 	// Without notes, a folder that is only partly deleted is not taken for a trial.
@@ -214,15 +211,6 @@ func (t *Trial) Remove() error {
 		return err
 	}
 	return os.RemoveAll(t.dir)
-}
-
-// Retire removes a trial whose result the daemon has. One that [Spool.QueueTimedRuns] reports stays, because
-// nothing else shows that its run is wrong.
-func (t *Trial) Retire() error {
-	if _, isQueueTimed := t.queueTimedRun(); isQueueTimed {
-		return t.DeleteLogs()
-	}
-	return t.Remove()
 }
 
 // EndingKind says how a trial ended.

@@ -163,7 +163,6 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 		a.answer.State, a.answer.Reason = "offline", message(err)
 	}
 	if c, onSlurm := a.command.(*slurmCommand); onSlurm {
-		dropAllocation(r, a.answer)
 		obstacle = c.explainLackOfNodes(a.answer, obstacle)
 	}
 	if hasNoSize := obstacle == slurm.RunsAsWritten; hasNoSize && a.online && !r.GetDryRun() {

@@ -117,5 +117,6 @@ func TestSkyHandsItsJobToAService(t *testing.T) {
 	}
 	const search = "search run --job bert --infrastructure aws-ec2 --framework pytorch --algorithm bert --nodes 1 --machine-types g5.xlarge "
 	user.types(search+"-- "+sky+" launch -d --instance-type {machine_type}", "", 2, "make it wait")
-	user.types(search+"--stoppable -- "+sky+" launch --instance-type {machine_type}", "", 0, "--stoppable has no effect", "Result: 1xg5.xlarge")
+	user.types(search+"--stoppable -- "+sky+" launch --instance-type {machine_type}", "", 2, "the job continues when sky is ended")
+	user.types(search+"-- "+sky+" launch --instance-type {machine_type}", "", 0, "Result: 1xg5.xlarge")
 }

@@ -30,11 +30,7 @@ func (s *Search) Billing() *karasuv1.BillingRates { return s.billing }
 func (s *Search) takeBilling(terms *karasuv1.TrialTerms) *karasuv1.TrialTerms {
 	terms = proto.CloneOf(terms)
 	s.billing, terms.Billing = terms.GetBilling(), nil
-	switch script := terms.GetScript(); {
-	case s.billing != nil, script == nil:
-	case len(script.GetBillingRates()) > 0: // from a client of release 0.14.0
-		s.billing = &karasuv1.BillingRates{Rates: script.GetBillingRates()}
-	default:
+	if script := terms.GetScript(); script != nil && s.billing == nil {
 		script.BillingRates = s.logbook.GetTerms().GetScript().GetBillingRates()
 	}
 	return terms

@@ -11,9 +11,9 @@ import (
 func TestTermsWithoutRatesKeepTheConclusion(t *testing.T) {
 	rates := map[string]float64{"1xv100": 15, "1xh100": 300}
 	s := &Search{logbook: &karasuv1.Logbook{}}
-	s.SetTerms(&karasuv1.TrialTerms{Script: &karasuv1.ScriptRequest{BillingRates: rates}})
+	s.SetTerms(&karasuv1.TrialTerms{Script: &karasuv1.ScriptRequest{BillingRates: rates}, Billing: &karasuv1.BillingRates{Rates: rates}})
 	if got := s.Billing().GetRates(); !maps.Equal(got, rates) {
-		t.Errorf("an older client's rates become %v", got)
+		t.Errorf("the client's rates become %v", got)
 	}
 	s.Conclude(model.Configuration{MachineType: "v100", ScaleOut: 1}, "")
 	s.SetTerms(&karasuv1.TrialTerms{Script: &karasuv1.ScriptRequest{}})

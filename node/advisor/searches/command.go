@@ -18,7 +18,7 @@ const (
 func (s *Search) edit() edit {
 	before, now := s.logbook.GetOutline(), s.logbook.GetTerms().GetOutline()
 	switch {
-	case now == nil: // a command of release 0.11.0
+	case now == nil: // stored terms may lack an outline
 		return ofUnknownArguments
 	case now.GetScripts() != before.GetScripts():
 		return ofWork

@@ -14,14 +14,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Backend stores and evaluates searches for a [Director].
-type Backend interface {
-	// Logbook and EditLogbook are as in [Keeper].
-	Logbook(ctx context.Context, job string) (*karasuv1.Logbook, error)
-	EditLogbook(ctx context.Context, job string, edit func(*karasuv1.Logbook)) error
-	// Open locks and loads a job's search. The caller must close the session.
-	Open(ctx context.Context, job string) (*Session, error)
-}
+// Opener locks and loads a job's search. The caller must close the session.
+type Opener func(ctx context.Context, job string) (*Session, error)
 
 // Session is a locked search.
 type Session struct {
@@ -34,18 +28,19 @@ type Session struct {
 
 // Director implements the TrialService. It is safe for concurrent use.
 type Director struct {
-	backend Backend
-	leases  *leases
+	keeper *Keeper
+	open   Opener
+	leases *leases
 }
 
 // NewDirector returns a director that reads the time from now.
-func NewDirector(backend Backend, now func() time.Time) *Director {
-	return &Director{backend: backend, leases: newLeases(now)}
+func NewDirector(keeper *Keeper, open Opener, now func() time.Time) *Director {
+	return &Director{keeper: keeper, open: open, leases: newLeases(now)}
 }
 
 // update applies a change to a job's search, and stores the search if it differs afterwards.
 func (d *Director) update(ctx context.Context, job string, change func(*Session) error) error {
-	s, err := d.backend.Open(ctx, job)
+	s, err := d.open(ctx, job)
 	if err != nil {
 		return err
 	}
@@ -73,7 +68,7 @@ func (d *Director) GetLogbook(ctx context.Context, req *connect.Request[karasuv1
 	if err := checkJob(job); err != nil {
 		return nil, err
 	}
-	logbook, err := d.backend.Logbook(ctx, job)
+	logbook, err := d.keeper.Logbook(ctx, job)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +96,7 @@ func (d *Director) SaveSetup(ctx context.Context, req *connect.Request[karasuv1.
 	if err := cmp.Or(checkJob(req.Msg.GetJob()), checkSetup(req.Msg.GetSetup())); err != nil {
 		return nil, err
 	}
-	err := d.backend.EditLogbook(ctx, req.Msg.GetJob(), func(logbook *karasuv1.Logbook) { logbook.Setup = req.Msg.GetSetup() })
+	err := d.keeper.EditLogbook(ctx, req.Msg.GetJob(), func(logbook *karasuv1.Logbook) { logbook.Setup = req.Msg.GetSetup() })
 	return respond(new(karasuv1.SaveSetupResponse), err)
 }
 

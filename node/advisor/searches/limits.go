@@ -233,8 +233,7 @@ func (l limits) learnsFromLosers() bool {
 	return isComputeBound && informsOtherTrials && seeksCheapTimelySize
 }
 
-// best returns the latest step on the search's incumbent, or nil. An older daemon does not know the excluded
-// machine types, so its incumbent may have to give way to the best typical run on another.
+// best returns the latest step on the search's incumbent, or else on the size with the best typical run, or nil.
 func (l limits) best() (best *karasuv1.SearchStep) {
 	isIncumbent := func(step *karasuv1.SearchStep) bool {
 		return sizeOfStep(step) == jobs.Configuration(l.state.GetIncumbent().GetConfiguration())
@@ -248,7 +247,7 @@ func (l limits) best() (best *karasuv1.SearchStep) {
 	for _, step := range l.state.GetSteps() {
 		// A study's result stands even if the job's history argues against it.
 		isStudysResult := isIncumbent(step) && l.state.GetSettings().GetMinEfficiency() > 0 && step.GetValid()
-		if isAnswer := step.TypicalObjective != nil || isStudysResult; !isAnswer || excludes(l.terms(), sizeOfStep(step)) {
+		if isAnswer := step.TypicalObjective != nil || isStudysResult; !isAnswer {
 			continue
 		}
 		if best == nil || value(step) <= value(best) {

@@ -100,7 +100,7 @@ type OlderResult struct {
 type Restart struct {
 	// Standing is the search that the job has followed so far, or nil.
 	Standing *karasuv1.Search
-	// Replaced are the marks of stored trials, and Deleted the trials that a command of release 0.11.0 has deleted.
+	// Replaced are the marks of stored trials, and Deleted the trials that the command has deleted to read their output again.
 	Replaced []uint64
 	Deleted  []*karasuv1.Run
 }

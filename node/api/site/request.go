@@ -69,8 +69,6 @@ func (c *call) storeReferences(ctx context.Context, message proto.Message) (err 
 		return c.storeOrigin(ctx, &m.Origin)
 	case *karasuv1.Execution:
 		return c.storeExecution(ctx, m)
-	case *karasuv1.ImportExecutionsRequest:
-		m.Continued = true // or else one without an identity would end an import that the operator's older client has begun
 	case *karasuv1.GetExecutionRequest:
 		return cmp.Or(c.storeOrigin(ctx, &m.Origin), c.storeID(ctx, &m.RunId))
 	case *karasuv1.ListRunsRequest:

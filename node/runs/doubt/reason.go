@@ -65,5 +65,4 @@ func (r Reason) Remedy() string {
 }
 
 // AssumedCores is said of a guessed table whose sizes do not count cores. It concerns the user's own answers.
-// It also ends the finding, where clients up to 0.14.0 look for it.
 const AssumedCores = "without a machine type, core hours count each node, worker or GPU as one core"

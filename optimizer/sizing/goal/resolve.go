@@ -115,7 +115,7 @@ func (g Goal) over(earlier Goal) Goal {
 	return g
 }
 
-// allowsStudy is true of the objective cost too, because clients up to 0.6.0 state it in every request.
+// allowsStudy reports whether a goal can take over the efficiency of an earlier study. One that states the objective cost can.
 func (g Goal) allowsStudy() bool {
 	return g.Limits == Limits{} && g.minimisesCost() && len(g.Listed.Types()) <= 1
 }

@@ -10,10 +10,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/api/doctor"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -74,9 +72,8 @@ func (c DoctorCmd) network(a *cmdutil.App, before []*karasuv1.Check) ([]*karasuv
 	var gone *cmdutil.UnreachableError
 	switch {
 	case err == nil:
-		running := &karasuv1.Check{Name: "daemon", State: karasuv1.CheckState_CHECK_STATE_OK, Finding: "running"}
-		slurmRuns, err := checkSlurmRuns(a)
-		return slices.Concat([]*karasuv1.Check{running}, res.GetChecks(), slurmRuns, checkSpool(a)), err
+		running, err := checkLevel(a)
+		return slices.Concat([]*karasuv1.Check{running}, res.GetChecks(), checkSpool(a)), err
 	case connect.CodeOf(err) == connect.CodePermissionDenied: // a site's user cannot check the daemon, but has a spool
 		for _, k := range checkSpool(a) {
 			a.Note("warning: %s; %s", report.Clean(k.GetFinding()), k.GetAdvice())
@@ -112,17 +109,17 @@ func (c DoctorCmd) network(a *cmdutil.App, before []*karasuv1.Check) ([]*karasuv
 	return append([]*karasuv1.Check{stopped}, doctor.ProbeNetwork(a.Ctx, h)...), nil
 }
 
-// checkSlurmRuns warns of trials whose runtime Slurm did not measure.
-func checkSlurmRuns(a *cmdutil.App) (checks []*karasuv1.Check, err error) {
-	h, err := a.LocateHome()
+// checkLevel describes a daemon that is running.
+func checkLevel(a *cmdutil.App) (*karasuv1.Check, error) {
+	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
 	if err != nil {
-		return nil, nil //nolint:nilerr // with --api there need not be a home, and then there are no trials
+		return nil, err
 	}
-	found, err := trials.FindQueueTimed(a, wrapper.NewSpool(h.DataDir, a.API))
-	for _, q := range found {
-		checks = append(checks, &karasuv1.Check{Name: "slurm runs", State: karasuv1.CheckState_CHECK_STATE_WARNING, Finding: q.Finding(), Advice: q.Advice()})
+	check := &karasuv1.Check{Name: "daemon", State: karasuv1.CheckState_CHECK_STATE_OK, Finding: "running"}
+	if tooOld := NewLevelCheck().Judge(status); tooOld != nil {
+		check.State, check.Finding, check.Advice = karasuv1.CheckState_CHECK_STATE_WARNING, "running, but other commands refuse it", tooOld.Error()
 	}
-	return checks, err
+	return check, nil
 }
 
 // checkSpool warns of the searches whose state is only in this machine's spool.

@@ -61,6 +61,9 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
+	if tooOld := NewLevelCheck().Judge(s); tooOld != nil {
+		a.Note("warning: %s", cmdutil.OneLine(tooOld.Error()))
+	}
 	if c.Address {
 		return printAddress(a, s.GetAddresses())
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/client"
 )
 
 // VersionCmd is the command karasu version.
@@ -22,6 +23,9 @@ func (c VersionCmd) Run(a *cmdutil.App) error {
 	_, err := fmt.Fprintf(a.Stdout, "karasu %s (%s, %s/%s)\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	return err
 }
+
+// NewLevelCheck returns a check of a daemon's API level whose refusal names this program's version.
+func NewLevelCheck() *client.LevelCheck { return &client.LevelCheck{Release: version()} }
 
 // release is set by scripts/release/build through the linker.
 var release string

@@ -15,8 +15,6 @@ type Exits struct {
 	Refused []string
 	// Asked lines need the user's consent. They are those of the script itself, and those of other files that name existing output.
 	Asked []string
-	// AskedOfScript is the number of those that are in the script or its command.
-	AskedOfScript int
 	// Warned lines name any other place that the user can write. Most are inputs.
 	Warned []string
 }
@@ -58,7 +56,6 @@ func (j *Job) Exits(isCopied func(name string) bool) (found Exits) {
 			found.Asked = append(found.Asked, "variable: "+assignment)
 		}
 	}
-	found.AskedOfScript = len(found.Asked)
 	for _, f := range j.files[1:] {
 		j.addExitsOf(f, j.contains(f.path) && isCopied(f.name), &found)
 	}

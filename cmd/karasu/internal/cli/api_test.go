@@ -20,12 +20,22 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
+	"github.com/karasu-project/karasu/store/wire"
 )
+
+// bareDaemon only states today's API level.
+type bareDaemon struct {
+	karasuv1connect.UnimplementedKarasuServiceHandler
+}
+
+func (bareDaemon) Status(context.Context, *connect.Request[karasuv1.StatusRequest]) (*connect.Response[karasuv1.StatusResponse], error) {
+	return connect.NewResponse(&karasuv1.StatusResponse{ApiLevel: wire.APILevel}), nil
+}
 
 // fake is a daemon that answers GetSearch with a state or an error, and knows
 // nothing else.
 type fake struct {
-	karasuv1connect.UnimplementedKarasuServiceHandler
+	bareDaemon
 	state *karasuv1.SearchState
 	err   error
 	token string

@@ -30,7 +30,7 @@ import (
 
 // deciding is a daemon that only follows.
 type deciding struct {
-	karasuv1connect.UnimplementedKarasuServiceHandler
+	bareDaemon
 	advisor *checkpoint.Advisor
 	asked   atomic.Int64
 }

@@ -21,7 +21,7 @@ import (
 
 // importing is a daemon that takes runs and calls back at each batch.
 type importing struct {
-	karasuv1connect.UnimplementedKarasuServiceHandler
+	bareDaemon
 	at func()
 }
 
@@ -85,10 +85,6 @@ func (d *dying) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (i *importing) Status(context.Context, *connect.Request[karasuv1.StatusRequest]) (*connect.Response[karasuv1.StatusResponse], error) {
-	return connect.NewResponse(&karasuv1.StatusResponse{}), nil
-}
-
 func (i *importing) ImportExecutions(_ context.Context, req *connect.Request[karasuv1.ImportExecutionsRequest]) (*connect.Response[karasuv1.ImportExecutionsResponse], error) {
 	res := &karasuv1.ImportExecutionsResponse{}
 	for _, e := range req.Msg.GetExecutions() {
@@ -110,8 +106,8 @@ func TestDaemonEndsInImport(t *testing.T) {
 		left int // requests, with those for the status or the stored runs and jobs
 		args []string
 	}{
-		"at least 2,000 of 2,001 runs were stored; import the file again to complete it": {3, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
-		"at least 100 applications were stored; it is safe to repeat the import":         {2, []string{"import", "spark", logs}},
+		"at least 2,000 of 2,001 runs were stored; import the file again to complete it": {4, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
+		"at least 100 applications were stored; it is safe to repeat the import":         {3, []string{"import", "spark", logs}},
 	} {
 		_, handler := karasuv1connect.NewKarasuServiceHandler(&importing{at: func() {}})
 		var stderr bytes.Buffer

@@ -7,6 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/karasu-project/karasu/cmd/karasu/internal/admin"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 )
 
@@ -18,6 +19,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 	dryRun := slices.ContainsFunc(command.Flags(), func(f *kong.Flag) bool { return f.Name == "dry-run" && f.Target.Bool() })
 	a.CreatesHome = isOneOf("search run", "search start", "recommend", "import") && !dryRun
 	a.AwaitsStart = !isOneOf("run") // a job must start on time, with or without a daemon
+	if isForUpgrades := isOneOf("status", "doctor", "backup"); !isForUpgrades {
+		a.Level = admin.NewLevelCheck()
+	}
 	usesPeers := isOneOf("recommend", "predict", "search run", "search start", "search next", "search status", "topics")
 	err := command.Run(a)
 	a.NoteOtherHistory()

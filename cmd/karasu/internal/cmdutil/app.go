@@ -8,6 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/client"
 )
 
 // Globals are the flags of every command.
@@ -31,6 +32,8 @@ type App struct {
 	CreatesHome bool
 	// AwaitsStart makes the command wait for a daemon that is still starting.
 	AwaitsStart bool
+	// Level refuses a daemon that is too old. It is nil for a command that works with any daemon.
+	Level *client.LevelCheck
 
 	// usesHome is true once the command has chosen the home's own daemon.
 	usesHome bool

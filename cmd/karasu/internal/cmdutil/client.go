@@ -72,7 +72,7 @@ func (a *App) unixConn(timeout time.Duration) (*client.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := client.Options{Timeout: timeout, StartCommand: a.DaemonCommand()}
+	o := client.Options{Timeout: timeout, StartCommand: a.DaemonCommand(), Level: a.Level}
 	if a.namesHome() && !h.HasIdentity() { // karasu daemon would fail
 		o.StartCommand = "karasu init --personal --home " + terminal.ShellWord(h.ConfigDir)
 	}
@@ -102,7 +102,7 @@ func (a *App) Conn() (*client.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := client.Options{Token: strings.TrimSpace(token)}
+	o := client.Options{Token: strings.TrimSpace(token), Level: a.Level}
 	if a.CAFile != "" {
 		pem, err := os.ReadFile(a.CAFile)
 		if err != nil {

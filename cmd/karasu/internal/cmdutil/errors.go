@@ -68,6 +68,8 @@ func Describe(err error) (line string, code int) {
 		return "interrupted", ExitFailed
 	case errors.As(err, &unreachable):
 		return OneLine(unreachable.Error()), ExitUnreachable
+	case errors.As(err, new(*client.OldDaemonError)):
+		return OneLine(err.Error()), ExitUnreachable
 	case errors.As(err, &inUse):
 		return OneLine(err.Error()), ExitInUse
 	case errors.As(err, new(*BadHomeError)):

@@ -33,11 +33,21 @@ func (a *App) Spool() wrapper.Spool {
 	}
 	switch {
 	case a.API != "":
-		return wrapper.NewSpool(h.DataDir, a.API)
+		return a.OpenSpool(h.DataDir, a.API)
 	case a.lacksSiteVariables(h):
-		return wrapper.NewSpool(h.DataDir, rememberedSite(h))
+		return a.OpenSpool(h.DataDir, rememberedSite(h))
 	}
-	return wrapper.NewSpool(h.HistoryDir(), "")
+	return a.OpenSpool(h.HistoryDir(), "")
+}
+
+// OpenSpool returns the migrated spool under a data folder for the daemon at a URL, or for "" the home's own. A
+// migration that fails only causes a warning, because a job must start all the same.
+func (a *App) OpenSpool(dataDir, api string) wrapper.Spool {
+	spool := wrapper.NewSpool(dataDir, api)
+	if err := spool.Migrate(); err != nil {
+		a.Note("warning: the spool could not be brought up to date, so the next command tries again: %s", OneLine(err.Error()))
+	}
+	return spool
 }
 
 // Searched returns what the sizes of a job meant in its search on Slurm. The job may be "".

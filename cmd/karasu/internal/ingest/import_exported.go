@@ -120,12 +120,12 @@ func (all exportedJobs) send(a *cmdutil.App) error {
 func (j *exportedJob) send(a *cmdutil.App, daemon karasuv1connect.JobServiceClient, name string) error {
 	state := func(exported *karasuv1.ExportedJob) (isRefused bool, err error) {
 		_, err = daemon.UpdateJob(a.Ctx, connect.NewRequest(&karasuv1.UpdateJobRequest{Job: name, Exported: exported}))
-		return lacksJobService(err) || connect.CodeOf(err) == connect.CodeInvalidArgument, err
+		return mayNotChangeJobs(err) || connect.CodeOf(err) == connect.CodeInvalidArgument, err
 	}
 	if j.isRetracted {
 		switch isRefused, err := state(&karasuv1.ExportedJob{Retracted: true}); {
 		case isRefused:
-			return fmt.Errorf("no run was stored, because the daemon did not accept the retraction of %q; upgrade it, use a token with the admin scope, or remove that job's rows: %w", name, err)
+			return fmt.Errorf("no run was stored, because the daemon did not accept the retraction of %q; use a token with the admin scope, or remove that job's rows: %w", name, err)
 		case err != nil:
 			return err
 		}

@@ -46,7 +46,7 @@ func newSiteMove(a *cmdutil.App, machines *catalog.Catalog, infrastructure strin
 		return nil, err
 	}
 	if home, missing := a.LocateHome(); missing == nil { // a site's user needs none
-		m.spool, m.homeSpool = wrapper.NewSpool(home.DataDir, a.API), wrapper.NewSpool(home.DataDir, "")
+		m.spool, m.homeSpool = a.OpenSpool(home.DataDir, a.API), a.OpenSpool(home.DataDir, "")
 		m.homeClusters, err = home.Clusters()
 	}
 	return m, err

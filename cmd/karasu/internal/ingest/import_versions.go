@@ -47,10 +47,8 @@ func (c importTable) benchmarksOfStoredJobs(staged *ingest.Staged) (benchmarks, 
 	return found, nil
 }
 
-// lacksJobService reports whether the daemon is too old to change jobs, or the token may not.
-func lacksJobService(err error) bool {
-	return connect.CodeOf(err) == connect.CodeUnimplemented || connect.CodeOf(err) == connect.CodePermissionDenied
-}
+// mayNotChangeJobs reports whether the token's scope has denied a request.
+func mayNotChangeJobs(err error) bool { return connect.CodeOf(err) == connect.CodePermissionDenied }
 
 // reviews returns a request for each job. It must be called before the rows are stored, to see which of them are new.
 func (b benchmarks) reviews(a *cmdutil.App, daemon cmdutil.Daemon, order lineOrder, replaces bool) (requests []*karasuv1.ReviewTableRequest, _ error) {
@@ -83,7 +81,7 @@ func (r *importResult) review(a *cmdutil.App, requests []*karasuv1.ReviewTableRe
 	for _, request := range requests {
 		job := request.GetJob()
 		res, err := daemon.ReviewTable(a.Ctx, connect.NewRequest(request))
-		if lacksJobService(err) {
+		if mayNotChangeJobs(err) {
 			return nil
 		}
 		if err != nil {
@@ -133,7 +131,7 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replace
 		}
 		request := &karasuv1.UpdateJobRequest{Job: job, Workload: former, Labels: &karasuv1.JobLabels{Framework: wanted.Framework, Algorithm: wanted.Algorithm}}
 		switch _, err := changes.UpdateJob(a.Ctx, connect.NewRequest(request)); {
-		case lacksJobService(err):
+		case mayNotChangeJobs(err):
 			return nil
 		case err != nil:
 			return err

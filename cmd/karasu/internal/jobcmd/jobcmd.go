@@ -54,7 +54,7 @@ func moveInSpool(a *cmdutil.App, name, newName string, change func() error) erro
 	if err != nil {
 		return err
 	}
-	spool := wrapper.NewSpool(home.DataDir, a.API)
+	spool := a.OpenSpool(home.DataDir, a.API)
 	// A report that arrived later would create a job with the old name.
 	if _, err := spool.Flush(a.Ctx, tuner); err != nil {
 		a.Note("some runs could not be reported first: %v", err)

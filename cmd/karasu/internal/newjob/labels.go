@@ -107,9 +107,7 @@ func knownTopics(a *cmdutil.App) ([]knownTopic, error) {
 			continue
 		}
 		known := knownTopic{t, t}
-		if framework, algorithm, named := strings.Cut(m.GetProgram(), "/"); named { // older daemons name none
-			known.program.Framework, known.program.Algorithm = framework, algorithm
-		}
+		known.program.Framework, known.program.Algorithm, _ = strings.Cut(m.GetProgram(), "/")
 		topics = append(topics, known)
 	}
 	return topics, nil

@@ -33,14 +33,15 @@ func (h Home) configHash() string {
 }
 
 // outdated reports whether the daemon was started on demand before an upgrade or an edit of config.toml.
-// Nobody else would restart it. An edit with a mistake does not count, since no successor could start.
+// Nobody else would restart it. It is not outdated if no successor could start: after an edit with a mistake,
+// or if this program is too old for the home's store.
 func (h Home) outdated() bool {
 	stamp, err := os.ReadFile(h.runningFile())
 	if err != nil || string(stamp) == h.Stamp() {
 		return false
 	}
 	_, err = config.Load(h.Home)
-	return err == nil
+	return err == nil && !private.IsUnreadable(h.PrivateDir())
 }
 
 // HoldCommands makes commands wait for the calling daemon, instead of starting one, until release is called.
@@ -59,9 +60,9 @@ func (h Home) HoldCommands(ctx context.Context) (release func(), err error) {
 func ReleaseCommands() { funlock(os.Stdin) }
 
 // TakeOver calls open, which acquires the home, until a daemon that was started on demand has given way.
-// In other homes it calls it once.
+// It calls it once in other homes, and in one whose store this program could not open anyway.
 func (h Home) TakeOver(ctx context.Context, open func() error) error {
-	if !exists(h.dir()) {
+	if !exists(h.dir()) || private.IsUnreadable(h.PrivateDir()) {
 		return open()
 	}
 	began := time.Now()

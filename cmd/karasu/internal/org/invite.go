@@ -122,7 +122,7 @@ func (c inviteCreateCmd) found(a *cmdutil.App, conn *client.Conn) error {
 	if err != nil {
 		return err
 	}
-	lasting := makesLasting(a, home)
+	lasting := makesLasting(home)
 	removed, err := invite.Found(home, c.Circle)
 	if err != nil {
 		return err

@@ -96,7 +96,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if err != nil {
 		return err
 	}
-	spool := wrapper.NewSpool(home.DataDir, a.API)
+	spool := a.OpenSpool(home.DataDir, a.API)
 	journal, err := spool.OpenJournal(model.NormalizeName(c.Job))
 	if errors.Is(err, wrapper.ErrSearchRunning) {
 		return &cmdutil.InUseError{Err: fmt.Errorf("%w; to run several trials at once, use --parallel", err)}
@@ -110,9 +110,6 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		return err
 	}
 	c.asked.ProductionRuns = c.ProductionRuns
-	if err := noteQueueTimed(a, spool); err != nil {
-		return err
-	}
 	if c.logbook, err = c.openLogbook(a, journal); err != nil {
 		return err
 	}

@@ -10,8 +10,7 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
-// Trials are deleted only to correct them, when the output of short ones is read again, and to restart a search at a
-// daemon of release 0.11.0 or earlier.
+// Trials are deleted only to correct them, when the output of short ones is read again.
 
 // maxReplacedTrials is the number of deleted trials that the daemon accepts for a comparison with the new ones.
 const maxReplacedTrials = 100

@@ -63,9 +63,6 @@ func (c searchRunCmd) warnOfCost(a *cmdutil.App, launcher *wrapper.Launcher, run
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
 	}
-	if launcher.IgnoresStoppable {
-		a.Note("warning: --stoppable has no effect, because the job continues when sky is ended; use a script that cancels the job on SIGTERM")
-	}
 	switch limitsCost := runner.Spent().Priced || c.MaxCoreHours != nil; {
 	case launcher.Stoppable:
 	case limitsCost:

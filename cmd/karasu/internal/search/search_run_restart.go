@@ -54,8 +54,8 @@ func (c searchRunCmd) prepareStart(a *cmdutil.App, settings *karasuv1.SearchSett
 			return nil, err
 		}
 	}
-	request.ReplacesSearch = job.GetReplacesSearches()
-	if c.short.rereads || c.Restart && !request.GetReplacesSearch() {
+	request.ReplacesSearch = job != nil
+	if c.short.rereads {
 		deleted, err := c.deleteTrials(a, settings, existing)
 		if err != nil {
 			return nil, err
@@ -70,7 +70,7 @@ func (c searchRunCmd) prepareStart(a *cmdutil.App, settings *karasuv1.SearchSett
 	return request, c.lendLabels(a, settings, existing, job.GetDetails())
 }
 
-// describeJob returns nil if the job is unknown, or if the daemon is too old to describe it.
+// describeJob returns nil if the job is unknown.
 func (c searchRunCmd) describeJob(a *cmdutil.App) (*karasuv1.GetJobResponse, error) {
 	daemon, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
 	if err != nil {
@@ -80,8 +80,7 @@ func (c searchRunCmd) describeJob(a *cmdutil.App) (*karasuv1.GetJobResponse, err
 	if err == nil {
 		return res.Msg, nil
 	}
-	// A daemon denies a token with a limited scope every procedure that it does not know.
-	if slices.Contains([]connect.Code{connect.CodeNotFound, connect.CodeUnimplemented, connect.CodePermissionDenied}, connect.CodeOf(err)) {
+	if connect.CodeOf(err) == connect.CodeNotFound {
 		return nil, nil
 	}
 	return nil, err

@@ -5,7 +5,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -43,13 +42,4 @@ func (c searchRunCmd) knownInfrastructure(a *cmdutil.App) (string, error) {
 		return newjob.InfrastructureOf(a, c.Job, c.Infrastructure)
 	}
 	return searched, err
-}
-
-// noteQueueTimed warns of the runs of an earlier release that Slurm did not measure.
-func noteQueueTimed(a *cmdutil.App, spool wrapper.Spool) error {
-	found, err := trials.FindQueueTimed(a, spool)
-	for _, q := range found {
-		oneLineNotes(a)("%s; %s", q.Finding(), q.Advice())
-	}
-	return err
 }

@@ -43,9 +43,6 @@ func printNoise(w *bytes.Buffer, records []*karasuv1.PreviewedRecord, p *karasuv
 		p.GetEpsilon(), p.GetNoiseScale(), typical)
 	fmt.Fprintf(w, "Doubling or halving one runtime changes the probability of one draw by a factor of at most %.3g.\n", math.Exp(p.GetEpsilon()))
 	fmt.Fprintln(w, "Sizes, run counts, outcomes and input sizes carry no noise.")
-	if budget == nil { // an older daemon has no budget
-		return
-	}
 	fmt.Fprintf(w, "Privacy budget: a median spends epsilon again when it changes clearly, up to %g in total. The most spent so far, including at earlier values of epsilon, is %.4g.\n",
 		budget.GetLimit(), budget.GetSpent())
 	if n := budget.GetExhausted(); n > 0 {

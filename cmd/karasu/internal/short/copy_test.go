@@ -120,20 +120,22 @@ func TestCopiesMustFitTheQuota(t *testing.T) {
 	must(t, err)
 }
 
-func TestConsentFromTheLastReleaseCoversOnlyWhatItListed(t *testing.T) {
+func TestConsentCoversOnlyWhatItListed(t *testing.T) {
 	s := newCase(t)
 	s.Script.Text += "../solver ../input settings.json\n"
-	needsConsent := func(accepted string) bool {
+	survey := func() Survey {
 		found, err := s.Survey(1, noVariables)
 		must(t, err)
-		s.Accepted = digest(s.folder + accepted)
-		return s.NeedsConsent(found)
+		return found
 	}
-	if needsConsent("a longer list") || !needsConsent("") {
-		t.Error("the script's lines need consent exactly if none were accepted")
+	if s.Accepted = digest(s.folder + "another list"); !s.NeedsConsent(survey()) {
+		t.Error("the script's lines were never shown")
+	}
+	if s.Admit(survey()); s.NeedsConsent(survey()) {
+		t.Error("the accepted lines need consent again")
 	}
 	must(t, os.WriteFile("settings.json", []byte(`{"output_dir": "../"}`), 0o600))
-	if !needsConsent("a longer list") {
+	if !s.NeedsConsent(survey()) {
 		t.Error("the settings were never shown")
 	}
 }

@@ -28,8 +28,6 @@ type Survey struct {
 	Special, Linked []string
 	// Unread is as in [batch.Job].
 	Unread string
-
-	hasExitsInOtherFiles bool
 }
 
 // Survey checks that the job's folder can be copied for some parallel trials.
@@ -52,7 +50,7 @@ func (s *Study) Survey(parallel int, getenv func(string) string) (Survey, error)
 	found := Survey{
 		Folder: s.folder, Bytes: float64(t.bytes), Copies: parallel + 1,
 		Exits: slices.Concat(exits.Asked, t.exits), Mentions: exits.Warned, Special: t.special, Linked: t.linked,
-		Unread: s.job.Unread, hasExitsInOtherFiles: len(exits.Asked) > exits.AskedOfScript,
+		Unread: s.job.Unread,
 	}
 	if err := s.checkSpace(found); err != nil {
 		return found, s.cannotCopy(err)
@@ -113,15 +111,10 @@ func (s *Study) cannotCopy(cause error) error {
 
 // NeedsConsent reports whether a survey has exits that the user has not accepted before.
 func (s *Study) NeedsConsent(found Survey) bool {
-	// The list of 0.8.0 had further lines of the script, so its digest differs. It had none from other files.
-	acceptedInOldRelease := s.Accepted != "" && !strings.HasPrefix(s.Accepted, digestVersion) && s.Accepted != digest(found.Folder)
-	if acceptedInOldRelease {
-		return found.hasExitsInOtherFiles
-	}
 	return len(found.Exits) > 0 && s.Accepted != found.digest()
 }
 
-// digestVersion begins each [Plan.Accepted] after 0.8.0.
+// digestVersion begins each [Plan.Accepted], which is stored.
 const digestVersion = "2:"
 
 func (found Survey) digest() string {

@@ -53,17 +53,6 @@ func (r Result) InUnit(size *karasuv1.Configuration, seconds, cost float64) floa
 	return r.Rates[report.Configuration(size)] * seconds / secondsPerHour
 }
 
-// SpentInUnit returns the cost of the trials in the search's unit. A daemon of release 0.14.0 states no billing hours.
-func (r Result) SpentInUnit() (total float64) {
-	if r.Spent.Unit == r.Unit {
-		return r.Spent.InUnit
-	}
-	for _, step := range r.State.GetSteps() {
-		total += r.InUnit(step.GetRun().GetConfiguration(), step.GetRun().GetRuntimeSeconds(), step.GetCoreHours())
-	}
-	return total
-}
-
 // Priced reports whether the costs of a search's runs are known.
 func Priced(state *karasuv1.SearchState) bool { return report.UnitOfSearch(state) == report.InDollars }
 

@@ -22,7 +22,7 @@ func (r *Runner) noteClaims() (ids []string) {
 	return ids
 }
 
-// reclaim claims the size of an inherited trial again. Its claim may have lapsed, or be that of an earlier release.
+// reclaim claims the size of an inherited trial again. Its claim may have lapsed.
 func (r *Runner) reclaim(ctx context.Context, t *trial) error {
 	if err := r.log(ctx, t); err != nil {
 		return err

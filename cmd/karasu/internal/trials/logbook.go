@@ -15,7 +15,7 @@ import (
 )
 
 // load reads the search's trials: the settled ones from the daemon, and those in flight from the journal. The
-// journal may also have settled ones, from an earlier release or a crash. They move to the daemon now.
+// journal may also have settled ones, after a crash or a [CarryOver]. They move to the daemon now.
 func (r *Runner) load(ctx context.Context) error {
 	inJournal, err := readJournal(r.Journal)
 	if err != nil {
@@ -142,7 +142,7 @@ func (r *Runner) retire(ctx context.Context, t *trial) error {
 	if err := r.log(ctx, t); err != nil {
 		return err
 	}
-	return t.Retire()
+	return t.Remove()
 }
 
 // withdraw removes a trial that has no result from the daemon and from the journal.

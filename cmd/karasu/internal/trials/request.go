@@ -40,13 +40,8 @@ func (r *Runner) addBill(ctx context.Context, terms *karasuv1.TrialTerms) {
 	}
 }
 
-// Unit returns that of the search's costs. A daemon of release 0.14.0 ranks by Slurm's bill without saying so.
-func (r *Runner) Unit() report.CostUnit {
-	if r.state.GetCostUnit() == "" && r.review.GetBillingRates() > 0 {
-		return report.InBillingHours
-	}
-	return report.UnitOfSearch(r.state)
-}
+// Unit returns that of the search's costs.
+func (r *Runner) Unit() report.CostUnit { return report.UnitOfSearch(r.state) }
 
 // rates returns the cost of an hour on each size, by its name. It is nil if the search's unit is dollars or core hours.
 func (r *Runner) rates() map[string]float64 {

@@ -2,7 +2,6 @@ package trials
 
 import (
 	"context"
-	"errors"
 	"math"
 	"slices"
 
@@ -55,18 +54,6 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 		r.addBill(ctx, terms)
 	}
 	return terms
-}
-
-// checkApplied fails if the daemon is too old for a term, since it would silently ignore that.
-func (r *Runner) checkApplied() error {
-	const remedy = "restart it with this release of karasu"
-	switch {
-	case r.Limits.CoreHours > 0 && r.review.GetMaxCoreHours() == 0:
-		return errors.New("the daemon is too old for --max-core-hours; " + remedy)
-	case r.Limits.Repeats > 1 && r.review.GetRepeats() == 0:
-		return errors.New("the daemon is too old for --repeats; " + remedy)
-	}
-	return nil
 }
 
 // minRuns includes one trial after a size has not started. Only that trial can tell a quota from a wrong

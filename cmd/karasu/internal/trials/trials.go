@@ -183,7 +183,7 @@ func New(ctx context.Context, state *karasuv1.SearchState, o Options) (*Runner, 
 	if err := r.refresh(ctx); err != nil {
 		return nil, err
 	}
-	return r, r.checkApplied()
+	return r, nil
 }
 
 // State returns the search as the daemon has last described it.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -16,32 +14,26 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// HasOlderSearches reports whether the spool may have the only copy of a search's state, as it did up to release 0.8.0.
+// Up to release 0.8.0, the spool had the only copy of a search's setup and trials. Commands pass them on when they
+// next use the job. This file lets a daemon fetch them from its own home's spool before that, so that a backup has them.
+
+// HasOlderSearches reports whether the spool has the setup of any search, which the daemon may lack.
 func (s Spool) HasOlderSearches() bool {
-	if s.dir == "" {
-		return false
-	}
-	dir := filepath.Join(s.dir, searchesDir)
-	journals, _ := os.ReadDir(dir) // there may be none
-	return slices.ContainsFunc(journals, func(j os.DirEntry) bool { return setupCopy{filepath.Join(dir, j.Name())}.isOlder() })
+	return s.dir != "" && slices.ContainsFunc(s.list(searchesDir), func(dir string) bool { return setupCopy{dir}.exists() })
 }
 
-// isOlder reports whether the journal has a setup that no daemon is known to have.
-func (c setupCopy) isOlder() bool {
-	if _, err := os.Stat(filepath.Join(c.dir, digestFile)); err == nil {
-		return false
-	}
+func (c setupCopy) exists() bool {
 	setup, damage := c.read()
-	return damage != nil || digestOf(setup) != digestOf(nil)
+	return damage != nil || !isSameSetup(setup, nil)
 }
 
-// IsUnmoved reports whether only this spool has the setup of a job's trials, although the daemon could keep it.
+// IsUnmoved reports whether only this spool has the setup of a job's trials.
 func (s Spool) IsUnmoved(ctx context.Context, director karasuv1connect.TrialServiceClient, job string) bool {
 	local := s.setupOf(job)
-	if !local.isOlder() {
+	if !local.exists() {
 		return false
 	}
-	_, behind, _ := local.compare(ctx, director, job) // a daemon that keeps no logbooks does not lag
+	_, behind, _ := local.compare(ctx, director, job) // without an answer, nothing is known to lag
 	return behind == daemonLags
 }
 
@@ -59,7 +51,7 @@ func (s Spool) MoveSearch(ctx context.Context, director karasuv1connect.TrialSer
 	})
 }
 
-// copySettledTrials leaves their folders for the job's next search command, which may be of the earlier release.
+// copySettledTrials leaves their folders for the job's next search command.
 func (b *Logbook) copySettledTrials(ctx context.Context) error {
 	trials, err := (&Journal{dir: b.local.dir}).Trials()
 	if err != nil {
@@ -77,13 +69,14 @@ func (b *Logbook) copySettledTrials(ctx context.Context) error {
 	return nil
 }
 
-// olderResult reads the notes of releases up to 0.8.0. It returns nil unless the trial is settled.
+// olderResult reads a trial's notes, which lack its ending up to release 0.8.0. It returns nil unless the trial is settled.
 func (t *Trial) olderResult() (*karasuv1.LoggedTrial, error) {
 	var notes struct {
 		Phase                 string
 		Configuration         model.Configuration
 		Outcome               model.Outcome
 		Cost, OverheadSeconds float64
+		Ending                *Ending
 	}
 	var details map[string]any
 	if err := cmp.Or(t.ReadNotes(&notes), t.ReadNotes(&details)); err != nil || notes.Phase != "settled" {
@@ -91,6 +84,7 @@ func (t *Trial) olderResult() (*karasuv1.LoggedTrial, error) {
 	}
 	var end Ending
 	_ = readJSON(t.path(endingFile), &end) // a killed supervisor leaves none
+	end = *cmp.Or(notes.Ending, &end)
 	if details["Ending"] == nil {
 		details["Ending"], details["IsSlurmJob"] = end, t.OnSlurm()
 	}
