@@ -2,21 +2,22 @@ package e2e
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestReleasedRunCommands(t *testing.T) { sinceRelease(t, "0.5.0", testRunCommands) }
+// useRelease replaces the program of a home whose daemon is stopped.
+func (o *organisation) useRelease(version string) {
+	o.program = filepath.Join(os.Getenv("KARASU_RELEASED"), version, "karasu")
+}
 
-// testRunCommands checks that each job is treated as its own release treated it.
-func testRunCommands(t *testing.T, r release, o *organisation) {
-	const (
-		fixed    = "run --job foam --target 2h %s -- sbatch --wait --nodes 4 --ntasks 8 --wrap true"
-		submits  = "run --job plain --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true"
-		withText = "run --job text --baseline 2xm5.xlarge --no-detached -- echo out-{trial} {nodes}"
-	)
+// startWithOversizedJob starts the daemon with the history of a Slurm job that tuning would shrink. It returns a
+// function that runs the job twice with the home's program, and reports whether either run was resized.
+func (o *organisation) startWithOversizedJob() (isResized func() bool) {
 	_, submitted := o.useSlurmStandIns()
 	o.start()
 	history := "infrastructure,framework,algorithm,job,machine_type,nodes,runtime_s,start\n"
@@ -24,40 +25,128 @@ func testRunCommands(t *testing.T, r release, o *organisation) {
 		history += fmt.Sprintf("aws-ec2,mpi,foam,foam,m5.xlarge,4,%d,%d\n", 600+day, time.Now().AddDate(0, 0, day-10).Unix())
 	}
 	o.importTable(history)
-	isResized := func(flags string) bool {
+	return func() bool {
+		o.t.Helper()
 		submitted()
-		o.line(fmt.Sprintf(fixed, flags))
-		o.line(fmt.Sprintf(fixed, ""))
-		return slices.ContainsFunc(submitted(), func(options string) bool { return !strings.Contains(options, "--nodes 4 --ntasks 8") })
+		for range 2 {
+			o.line("run --job foam --target 2h -- sbatch --wait --nodes 4 --ntasks 8 --wrap true")
+		}
+		jobs := submitted()
+		if len(jobs) != 2 {
+			o.t.Fatalf("two runs have submitted %q", jobs)
+		}
+		return slices.ContainsFunc(jobs, func(options string) bool {
+			return !strings.Contains(options, "--nodes 4 --ntasks 8") || strings.Count(options, "--nodes") > 1
+		})
 	}
-	behaviour := func() string {
-		_, notes, _ := o.run(strings.Fields(submits)...)
-		return fmt.Sprintf("resizes %t, waits %t, fills %t", isResized(""), strings.Contains(notes, "after 10m"), !strings.Contains(o.line(withText), "{trial}"))
+}
+
+func TestReleasedObservedJobWaitsForResume(t *testing.T) {
+	withRelease(t, "0.5.0", func(t *testing.T, _ release, o *organisation) { testObservedJob(t, o, false) })
+}
+
+// Release 0.15.0 has stored that the job is only observed, both in the daemon and in the spool.
+func TestReleasedObservedJobWaitsForResumeAfterTwoUpgrades(t *testing.T) {
+	withRelease(t, "0.5.0", func(t *testing.T, _ release, o *organisation) { testObservedJob(t, o, true) })
+}
+
+func testObservedJob(t *testing.T, o *organisation, passesLatestRelease bool) {
+	const (
+		latest   = "0.15.0"
+		submits  = "run --job plain --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true"
+		withText = "run --job text --baseline 2xm5.xlarge --no-detached -- echo out-{trial} {nodes}"
+	)
+	isResized := o.startWithOversizedJob()
+	staysObserved := func(under string) {
+		t.Helper()
+		if isResized() {
+			t.Errorf("the job is resized under %s", under)
+		}
 	}
-	want := fmt.Sprintf("resizes %t, waits %[1]t, fills %[1]t", r.version != "0.5.0")
-	before := behaviour()
-	o.upgrade()
-	if after := behaviour(); before != want || after != want {
-		t.Errorf("the release %s, and the upgrade %s; want %s", before, after, want)
+	staysObserved("its own release")
+	o.line(submits)
+	o.line(withText)
+	if passesLatestRelease {
+		o.stop()
+		o.useRelease(latest)
+		o.start()
+		staysObserved("the latest release")
+		o.stop()
+		o.program = binary
+		staysObserved("today's command, before the daemon has started")
+		o.start()
+	} else {
+		o.upgrade()
 	}
-	if !isResized("--manage") {
+
+	o.useRelease(latest)
+	staysObserved("the latest release's command")
+	if err := os.RemoveAll(filepath.Join(o.home, "spool")); err != nil {
+		t.Fatal(err)
+	}
+	staysObserved("that command on another host")
+	o.program = binary
+	staysObserved("today's command")
+	o.stop()
+	staysObserved("an outage")
+	o.start()
+	if status := o.line("tune status --job foam"); !strings.Contains(strings.Join(strings.Fields(status), " "), "karasu tune resume --job foam") {
+		t.Errorf("the status does not say how to have the job tuned:\n%s", status)
+	}
+	o.line("tune resume --job foam")
+	if !isResized() {
 		t.Error("the job is not resized although its user asked")
 	}
-	for _, option := range []string{"--hold", "--begin=tomorrow"} {
-		if out := o.line("run --job new --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true " + option); out != "7\n" {
-			t.Errorf("with %s, got %q instead of the job's ID", option, out)
+
+	if _, notes, _ := o.run(strings.Fields(submits)...); !strings.Contains(notes, "after 10m") || strings.Contains(notes, "observed") {
+		t.Errorf("a job with a placeholder is not awaited and tuned:\n%s", notes)
+	}
+	if out := o.line(withText); strings.Contains(out, "{trial}") {
+		t.Errorf("the placeholder is left in %q", out)
+	}
+}
+
+func TestReleasedTunedSlurmJobStaysTuned(t *testing.T) {
+	sinceRelease(t, "0.6.0", func(t *testing.T, _ release, o *organisation) {
+		isResized := o.startWithOversizedJob()
+		before := isResized()
+		if o.upgrade(); !before || !isResized() {
+			t.Errorf("the job is not resized both before and after the upgrade; before: %t", before)
+		}
+		for _, option := range []string{"--hold", "--begin=tomorrow"} {
+			if out := o.line("run --job new --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true " + option); out != "7\n" {
+				t.Errorf("with %s, got %q instead of the job's ID", option, out)
+			}
+		}
+	})
+}
+
+// Up to release 0.15.0, such a job was taken for one that an earlier release had only observed.
+func TestAJobThatMovesFromAScriptToSlurmIsNotOnlyObserved(t *testing.T) {
+	t.Parallel()
+	o := newHome(t, "new")
+	o.line("init --org new --local --listen /ip4/127.0.0.1/tcp/0")
+	o.useSlurmStandIns()
+	o.start()
+	o.line("run --job moved --no-detached -- sleep 1.2")
+	o.stop()
+	o.start()
+	script := writeFile(t, t.TempDir(), "job.sh", "#!/bin/sh\n#SBATCH --nodes=4\nsrun ./sim\n")
+	for _, job := range []string{"new", "moved"} {
+		out, notes, _ := o.run("run", "--job", job, "--dry-run", "--", "sbatch", script)
+		if !strings.Contains(out, "sbatch") || strings.Contains(notes, "observed") || !strings.Contains(notes, " on 4x") {
+			t.Errorf("the job %s gets:\n%s%s", job, out, notes)
 		}
 	}
 }
 
 // The home has already inherited the holds of all releases when one of them raises new ones.
-func TestReleasedHoldsOutlastADowngradeAndAnUpgrade(t *testing.T) {
+func TestReleasedHoldsOfADowngradeOutlastTheUpgrade(t *testing.T) {
 	withRelease(t, "0.12.0", func(_ *testing.T, _ release, o *organisation) {
-		released := o.program
+		o.useRelease("0.15.0")
 		o.start()
-		o.upgrade()
 		o.stop()
-		o.program = released
+		o.useRelease("0.12.0")
 		o.start()
 		before := o.importDoubtfulJobs("mpi")
 		o.upgrade()

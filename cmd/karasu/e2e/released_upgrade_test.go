@@ -12,7 +12,7 @@ import (
 func TestReleasedMachineTypesAndTrials(t *testing.T) { sinceRelease(t, "0.5.0", testAddedTypeAndTrial) }
 
 // testAddedTypeAndTrial has training jobs on a type that 0.5.0 did not know, and a trial that it did not mark.
-func testAddedTypeAndTrial(t *testing.T, r release, o *organisation) {
+func testAddedTypeAndTrial(t *testing.T, _ release, o *organisation) {
 	o.configure("released", "[share]\nthroughput = true\n")
 	o.start()
 	var lines strings.Builder
@@ -41,16 +41,10 @@ func testAddedTypeAndTrial(t *testing.T, r release, o *organisation) {
 		t.Errorf("the upgrade publishes %s instead of %s", after, before)
 	}
 
-	backups, _ := filepath.Glob(filepath.Join(o.home, "before-upgrade-*.tar.gz"))
-	if isRewritten := r.version == "0.5.0"; isRewritten != (len(backups) == 1) {
-		t.Fatalf("the upgrade made the backups %q", backups)
-	}
-	for _, file := range backups {
-		rolledBack := newHome(t, "rolled-back")
-		rolledBack.program = released
-		rolledBack.must("restore", file)
-		rolledBack.must("fsck")
-	}
+	rolledBack := newHome(t, "rolled-back")
+	rolledBack.program = released
+	rolledBack.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
+	rolledBack.must("fsck")
 }
 
 func TestReleasedDuplicates(t *testing.T) { withRelease(t, "0.6.0", testDuplicatedRow) }

@@ -70,7 +70,7 @@ func TestASiteGetsNoArgumentEnvironmentOrOutput(t *testing.T) {
 	}
 }
 
-func TestReleasedCommandLinesCanBeErased(t *testing.T) {
+func TestReleasedCommandLinesAreErased(t *testing.T) {
 	withRelease(t, "0.9.0", testStoredCommandLines)
 }
 
@@ -80,6 +80,9 @@ func testStoredCommandLines(t *testing.T, _ release, site *organisation) {
 	w.program = released
 	writeFile(t, w.folder, "etl.sh", etlScript)
 	w.line(searchOfETL + markedETL)
+	if !strings.Contains(site.backupText(), mark) {
+		t.Fatal("the release has stored no command line")
+	}
 	w.upgradeSite()
 	for scopes, want := range map[string]bool{"read": false, "report": false, "read,report": true} {
 		var got struct {
@@ -94,15 +97,13 @@ func testStoredCommandLines(t *testing.T, _ release, site *organisation) {
 		for _, trial := range got.Logbook.Trials {
 			text = append(text, trial.Details...)
 		}
-		if code != http.StatusOK || bytes.Contains(text, []byte(mark)) != want {
+		if code != http.StatusOK || (len(text) > 0) != want || bytes.Contains(text, []byte(mark)) {
 			t.Errorf("a token with %s gets %d: %s", scopes, code, text)
 		}
 	}
-	for _, erase := range []string{"search erase-commands", "search delete --job user:ada/etl"} {
-		person{organisation: site}.types("doctor", "", 0, "user:ada/etl", "karasu search erase-commands")
-		site.line(erase)
-		if strings.Contains(site.backupText(), mark) || strings.Contains(site.line("doctor"), "erase-commands") {
-			t.Errorf("the text remains after %s", erase)
+	for _, after := range []string{"the upgrade", "a search by the release's command"} {
+		if strings.Contains(site.backupText(), mark) {
+			t.Errorf("the text is stored after %s", after)
 		}
 		w.program = binary
 		w.types(searchOfETL+"--json -- sh etl.sh {nodes}", "", 0, `"measured_command"`, mark)
