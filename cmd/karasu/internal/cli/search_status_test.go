@@ -32,9 +32,9 @@ func TestSearchStatus(t *testing.T) {
 		Steps: []*karasuv1.SearchStep{
 			{Run: run("m4.large", 4, 0, karasuv1.Outcome_OUTCOME_FAILED)},
 			{Run: run("c4.large", 4, 1800, karasuv1.Outcome_OUTCOME_TIMEOUT), Objective: p(.2), CostUsd: p(.2)},
-			{Run: run("m4.xlarge", 8, 800, karasuv1.Outcome_OUTCOME_OK), Valid: true, Objective: p(.3556), CostUsd: p(.3556), Best: p(.3556)},
+			{Run: run("m4.xlarge", 8, 800, karasuv1.Outcome_OUTCOME_OK), Valid: true, Objective: p(.3556), TypicalObjective: p(.3556), CostUsd: p(.3556), Best: p(.3556)},
 			{Run: run("c4.xlarge", 8, 930, karasuv1.Outcome_OUTCOME_OK), Objective: p(.4112), CostUsd: p(.4112), Best: p(.3556)},
-			{Run: run("r4.xlarge", 6, 640, karasuv1.Outcome_OUTCOME_OK), Valid: true, Objective: p(.2837), CostUsd: p(.2837), Best: p(.2837)},
+			{Run: run("r4.xlarge", 6, 640, karasuv1.Outcome_OUTCOME_OK), Valid: true, Objective: p(.2837), TypicalObjective: p(.2837), CostUsd: p(.2837), Best: p(.2837)},
 		},
 		Incumbent: &karasuv1.Prediction{
 			Configuration: &karasuv1.Configuration{MachineType: "r4.xlarge", ScaleOut: 6}, RuntimeSeconds: 640, CostUsd: p(.2837), EnergyWh: p(40),
