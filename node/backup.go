@@ -63,7 +63,7 @@ func (a *App) writeBackup(ctx context.Context, w io.Writer, r migration.BackupRe
 		files = append(files, a.home.ConfiguredFiles(onDisk)...)
 	}
 	manifest := backup.Manifest{
-		Version: a.options.Version, Created: time.Now(), Organisation: a.config.Organisation, PeerID: a.signer.Host().String(),
+		Format: r.Format, Version: a.options.Version, Created: time.Now(), Organisation: a.config.Organisation, PeerID: a.signer.Host().String(),
 	}
 	return backup.Write(ctx, w, backup.Source{Manifest: manifest, Files: files, Private: r.Private, Commons: a.commons.Backup})
 }

@@ -20,10 +20,15 @@ const (
 	draftDir = ".unfinished-backup"
 )
 
+// backupFormats has, for each earlier format of the store, that of the backups which its releases read.
+var backupFormats = map[int]int{1: 1, 2: 1}
+
 // BackupRequest says what [Options.Backup] writes.
 type BackupRequest struct {
 	// Private writes the private store.
 	Private func(context.Context, io.Writer) error
+	// Format is that of the backup file, or 0 for today's.
+	Format int
 	// OmitsConfiguredFiles leaves out the further files that config.toml names, such as a catalog in CSV.
 	OmitsConfiguredFiles bool
 }
@@ -37,6 +42,7 @@ func (m *Migrator) backUpOlderFormat(ctx context.Context, o private.Options) err
 	}
 	return m.backUpBeforeMigration(ctx, BackupRequest{
 		Private:              func(ctx context.Context, w io.Writer) error { return private.BackupDir(ctx, dir, o, w) },
+		Format:               backupFormats[format],
 		OmitsConfiguredFiles: format == 1, // release 0.1.0 would reject them
 	})
 }

@@ -21,6 +21,8 @@ type step struct {
 }
 
 // steps run in this order. A store counts those that it has passed, so append a new one, and never move or remove one.
+// The first new step after a release must also raise the formats of the private store and of backups, and extend
+// [backupFormats]. That release then refuses the home before it opens it.
 var steps = []step{
 	{name: "indexes", run: (*Migrator).indexRuns},
 	{name: "command lines", run: (*Migrator).eraseCommandLines},

@@ -98,9 +98,9 @@ func (m *Migrator) begin(ctx context.Context) (err error) {
 		return fmt.Errorf("store: %s %w: a later release has migrated it", m.options.Home.PrivateDir(), private.ErrFormat)
 	case s.Done == len(steps):
 		return m.backUpBeforeUpgrade(ctx)
-	case s.Done == s.Target && s.Target > 0:
-		// An earlier release has completed its shorter list. In every other case the store has a backup already:
-		// it was restored from one, had an older format a moment ago, or is half migrated.
+	case s.Done == s.Target && s.InThisFormat:
+		// An earlier program has completed its shorter list. In every other case there is a backup already:
+		// the store was restored from one, had an older format a moment ago, or is half migrated.
 		if err := m.backUpBeforeMigration(ctx, BackupRequest{Private: m.DB.Backup}); err != nil {
 			return err
 		}

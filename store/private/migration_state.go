@@ -22,11 +22,14 @@ type MigrationState struct {
 	IsNew bool `json:"new,omitempty"`
 	// ByThisProgram is true if the running program has stored the state. Storing a state ignores it.
 	ByThisProgram bool `json:"-"`
+	// InThisFormat is true if the database had today's label when the state was stored. Storing a state ignores it.
+	InThisFormat bool `json:"-"`
 }
 
 type storedMigrationState struct {
 	MigrationState
 	Program []byte `json:"program,omitempty"`
+	Kind    string `json:"kind,omitempty"`
 }
 
 // OlderFormat returns the format of the closed database in dir, such as 2, if opening it would make it
@@ -46,13 +49,13 @@ func (d *DB) MigrationState() (MigrationState, error) {
 	if errors.Is(err, ErrNotFound) {
 		return MigrationState{}, nil
 	}
-	stored.ByThisProgram = bytes.Equal(stored.Program, d.cache.program[:])
+	stored.ByThisProgram, stored.InThisFormat = bytes.Equal(stored.Program, d.cache.program[:]), stored.Kind == kind
 	return stored.MigrationState, err
 }
 
 // SetMigrationState returns once the state is on disk.
 func (d *DB) SetMigrationState(s MigrationState) error {
-	return d.kv.Update(func(t *kv.Txn) error { return storedMigrationState{s, d.cache.program[:]}.store(t) })
+	return d.kv.Update(func(t *kv.Txn) error { return storedMigrationState{s, d.cache.program[:], kind}.store(t) })
 }
 
 func (s storedMigrationState) store(t *kv.Txn) error {

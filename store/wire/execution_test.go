@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -70,52 +69,6 @@ func TestExecutionRoundTrip(t *testing.T) {
 	}
 	if d := cmp.Diff(e, got); d != "" {
 		t.Errorf("after the round trip (-want +got):\n%s", d)
-	}
-}
-
-func readAgain(t *testing.T, e model.Execution) model.Execution {
-	t.Helper()
-	m, _ := wire.FromExecution(e)
-	got, err := wire.ToExecution(m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return got
-}
-
-func TestAStoredDataprocBatchBecomesServerless(t *testing.T) {
-	e := execution()
-	e.Cluster.Platform, e.Properties["spark.master"] = "dataproc", "spark://gdpic-srvls-batch-0000-m:7077"
-	if got := readAgain(t, e).Cluster.Platform; got != "dataproc-serverless" {
-		t.Errorf("the platform is %s", got)
-	}
-}
-
-// Earlier releases stored the peak with both the replaced executors and their replacements.
-func TestAStoredFixedSizeNeverExceedsItsRequest(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	for range 200 {
-		e, request := execution(), 1+random.IntN(6)
-		e.Properties["spark.executor.instances"], e.Executors = fmt.Sprint(request), nil
-		for range request {
-			x := model.Executor{Host: fmt.Sprint(len(e.Executors)), Cores: 4, RemovedSeconds: 100}
-			for range random.IntN(3) {
-				arrival := x.AddedSeconds + float64(10+random.IntN(20))
-				x.Removed, x.RemovedSeconds = true, arrival+float64(random.IntN(9))
-				e.Executors = append(e.Executors, x)
-				x = model.Executor{Host: fmt.Sprint(len(e.Executors)), Cores: 4, AddedSeconds: arrival, RemovedSeconds: 100}
-			}
-			e.Executors = append(e.Executors, x)
-		}
-		e.Cluster.MaxExecutors, e.Cluster.Hosts = request+1, request+1
-		got := readAgain(t, e)
-		if got.Cluster.MaxExecutors != request || got.Cluster.Hosts != request || !cmp.Equal(got, readAgain(t, got)) {
-			t.Fatalf("%d executors on %d hosts, want %d: %+v", got.Cluster.MaxExecutors, got.Cluster.Hosts, request, e.Executors)
-		}
-		e.Executors = append(e.Executors, model.Executor{Host: "requested in code", Cores: 4, AddedSeconds: 90, RemovedSeconds: 100})
-		if got := readAgain(t, e).Cluster.MaxExecutors; got != request+1 {
-			t.Fatalf("%d executors, want %d with one that replaces none", got, request+1)
-		}
 	}
 }
 

@@ -153,3 +153,17 @@ func TestReleasedHoldsOfADowngradeOutlastTheUpgrade(t *testing.T) {
 		o.expectPublishedJobs(before)
 	})
 }
+
+func TestReleasedRestoreRefusesABackupOfAMigratedHome(t *testing.T) {
+	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+		old, file := newHome(t, "old"), filepath.Join(t.TempDir(), "backup.tar.gz")
+		old.program = o.program
+		o.start()
+		o.upgrade()
+		o.must("backup", file)
+		if _, errs, code := old.run("restore", file); code == 0 || !strings.Contains(errs, "restore it with the version that wrote it") {
+			t.Errorf("the release exits with %d: %s", code, errs)
+		}
+		old.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
+	})
+}

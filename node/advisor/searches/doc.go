@@ -4,6 +4,5 @@
 // The package has no model of a job. Package advisor evaluates a search, and asks its [Gate] which sizes may be tried.
 //
 // The [Director] answers a client that runs trials. It turns the advisor's suggestion into a trial with a time
-// limit, or into an end (limits.go), and keeps the trials in the job's logbook (logbook.go). If the daemon is of a
-// release without a director, the client runs one itself (older_daemon.go).
+// limit, or into an end (limits.go), and keeps the trials in the job's logbook (logbook.go).
 package searches

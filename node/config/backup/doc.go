@@ -26,8 +26,9 @@ import (
 	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
-// Format is the version of the format that is written, and the highest that is read.
-const Format = 1
+// Format is the version of the format that is written, and the highest that is read. It rises with the format of
+// the private database, so that an earlier release refuses a backup with a clear reason.
+const Format = 2
 
 // Bounds of what is read. Databases are parts of at most partSize.
 const (
@@ -54,6 +55,7 @@ var ErrDamaged = errors.New("invalid backup")
 
 // Manifest says what a backup is of. It is not secret by itself; the backup is.
 type Manifest struct {
+	// Format is [Format], unless the backup is written for an earlier release.
 	Format int `json:"format"`
 	// Version of the program that wrote it.
 	Version      string    `json:"version"`

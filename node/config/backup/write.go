@@ -3,6 +3,7 @@ package backup
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -36,7 +37,7 @@ func Write(ctx context.Context, w io.Writer, s Source) error {
 	if err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	s.Manifest.Format = Format
+	s.Manifest.Format = cmp.Or(s.Manifest.Format, Format)
 	a := &writer{tar: tar.NewWriter(zip), at: s.Manifest.Created.UTC().Truncate(time.Second)}
 	manifest, err := json.MarshalIndent(s.Manifest, "", "  ")
 	if err != nil {
