@@ -136,7 +136,7 @@ func (m *Migrator) countEarlierTrials(ctx context.Context, loader *jobs.Loader, 
 // What cannot be moved now is moved by the job's next command.
 func (m *Migrator) adoptSpool(ctx context.Context) error {
 	spool := wrapper.NewSpool(m.options.Home.DataDir, "")
-	if !spool.HasOlderSearches() {
+	if !spool.HasSetups() {
 		return nil
 	}
 	withRuns, jobsErr := m.DB.Jobs(ctx)

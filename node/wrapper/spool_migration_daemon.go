@@ -17,8 +17,8 @@ import (
 // Up to release 0.8.0, the spool had the only copy of a search's setup and trials. Commands pass them on when they
 // next use the job. This file lets a daemon fetch them from its own home's spool before that, so that a backup has them.
 
-// HasOlderSearches reports whether the spool has the setup of any search, which the daemon may lack.
-func (s Spool) HasOlderSearches() bool {
+// HasSetups reports whether the spool has the setup of any search, which the daemon may lack.
+func (s Spool) HasSetups() bool {
 	return s.dir != "" && slices.ContainsFunc(s.list(searchesDir), func(dir string) bool { return setupCopy{dir}.exists() })
 }
 

@@ -125,7 +125,7 @@ func checkLevel(a *cmdutil.App) (*karasuv1.Check, error) {
 // checkSpool warns of the searches whose state is only in this machine's spool.
 func checkSpool(a *cmdutil.App) []*karasuv1.Check {
 	spool := a.Spool()
-	if !spool.HasOlderSearches() {
+	if !spool.HasSetups() {
 		return nil
 	}
 	warning := &karasuv1.Check{Name: "spool", State: karasuv1.CheckState_CHECK_STATE_WARNING}

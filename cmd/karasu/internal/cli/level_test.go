@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -129,5 +131,20 @@ func TestRunTakesADaemonWithoutALevelForAnOutage(t *testing.T) {
 		if methods := strings.Join(d.takeMethods(), " "); methods != night.methods {
 			t.Errorf("at level %d, the daemon got %s, want %s", night.level, methods, night.methods)
 		}
+	}
+}
+
+func TestAFailedMigrationOfTheSpoolCostsNoRun(t *testing.T) {
+	d, env := serveAtLevel(t, wire.APILevel)
+	job := []string{"run", "--job", "j", "--baseline", "8xm5.xlarge", "--", "echo", "{nodes}"}
+	karasu(env, job...) // it leaves a last good size, in a spool without a stamp
+	journal := filepath.Join(env("KARASU_HOME"), "spool", "local", "searches", "0")
+	if err := os.MkdirAll(journal, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	write(t, filepath.Join(journal, "logbook"), "damaged")
+	d.level.Store(0)
+	if out, errs, code := karasu(env, job...); code != 0 || out != "2\n" || !strings.Contains(errs, "logbook cannot be read") {
+		t.Errorf("the job exits with %d, and prints %q and %q", code, out, errs)
 	}
 }
