@@ -90,14 +90,24 @@ func TestRuntimeModelsReachTuning(t *testing.T) {
 		if _, _, err := app.Importer().ImportRuns(t.Context(), kmeansRuns("mine", 100e9, on(16), 600)); err != nil {
 			t.Fatal(err)
 		}
-		request := &karasuv1.BeginRunRequest{Job: "mine", RunId: "next", Baseline: wire.FromConfiguration(on(16)), TargetSeconds: 750, InputBytes: 100e9}
-		next, err := app.Tuning().BeginRun(t.Context(), connectrpc.NewRequest(request))
-		if err != nil {
-			t.Fatal(err)
+		for night := range 5 { // tuning first measures the baseline
+			run := &karasuv1.BeginRunRequest{Job: "mine", RunId: fmt.Sprint("night-", night), Baseline: wire.FromConfiguration(on(16)), TargetSeconds: 750, InputBytes: 100e9}
+			next, err := app.Tuning().BeginRun(t.Context(), connectrpc.NewRequest(run))
+			if err != nil {
+				t.Fatal(err)
+			}
+			size := next.Msg.GetConfiguration()
+			if size.GetScaleOut() != 16 {
+				return size.GetScaleOut()
+			}
+			report := &karasuv1.FinishRunRequest{Run: run, Configuration: size, Result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED, RuntimeSeconds: 600, InputBytes: 100e9}
+			if _, err := app.Tuning().FinishRun(t.Context(), connectrpc.NewRequest(report)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		return next.Msg.GetConfiguration().GetScaleOut()
+		return 16
 	}
 	if alone, with := trial(startNode(t, "initech", nil, node.Options{})), trial(joined); with >= alone {
-		t.Errorf("the next run has %d nodes with the peer's model and %d alone", with, alone)
+		t.Errorf("the first trial has %d nodes with the peer's model and %d alone", with, alone)
 	}
 }

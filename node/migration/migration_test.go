@@ -69,7 +69,7 @@ func TestEachMigrationStoresTheRightValue(t *testing.T) {
 		expect("the approved runtimes", bytes.Count(approved, []byte("[900]")) == 3, string(approved))
 	})
 	var published []string
-	for _, job := range must(node.PreviewHomeAs(ctx, home, share.Trial{})).GetPrivateJobNames() {
+	for _, job := range must(node.PreviewHome(ctx, home, share.Trial{})).GetPrivateJobNames() {
 		published = append(published, job)
 	}
 	if slices.Contains(published, "held") || !slices.Contains(published, "flat") {

@@ -80,8 +80,8 @@ func talliesOf(db *commons.DB, self peer.ID, limit int) tallies {
 	for id, info := range db.Authors() {
 		c.Records[id] = info.Records
 	}
-	for id := range db.Authors() {
-		c.Stored[id] = db.UsageOf(id).Records
+	for _, h := range db.Held(nil) {
+		c.Stored[h.Author] = db.UsageOf(h.Author).Records
 	}
 	return c
 }

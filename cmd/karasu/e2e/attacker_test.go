@@ -25,6 +25,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/network/exchange"
+	"github.com/karasu-project/karasu/node/network/p2p/p2ptest"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -51,6 +52,7 @@ func newAttacker(t *testing.T) *attacker {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p2ptest.AnswerGreetings(h)
 	ctx, cancel := context.WithCancel(context.Background())
 	ps, err := pubsub.NewGossipSub(ctx, h, pubsub.WithPeerOutboundQueueSize(4096))
 	if err != nil {

@@ -36,7 +36,8 @@ func (c *checks) membership(chain []membership.Appointment, now time.Time) {
 	case now.After(founders.NotAfter):
 		c.ok(name, "the founders' list expired on %s, and the remaining admins run the circle", until)
 	case expiresSoon(founders, now):
-		c.ok(name, "the founders' list expires on %s, and the remaining admins then run the circle", until)
+		c.warn(name, "the remaining admins then take over; before that date, every member must run its daemon",
+			"no founder has renewed the list, and the founders' own expires on %s", until)
 	}
 }
 

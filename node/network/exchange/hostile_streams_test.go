@@ -17,6 +17,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/network/p2p"
+	"github.com/karasu-project/karasu/node/network/p2p/p2ptest"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -106,6 +107,7 @@ func TestTopicsOfOnePeer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p2ptest.AnswerGreetings(h)
 	t.Cleanup(func() { _ = h.Close() })
 	h.SetStreamHandler(gossipProtocol, func(s network.Stream) { _, _ = io.Copy(io.Discard, s) })
 	m := &hostile{t: t, host: h}

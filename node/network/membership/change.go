@@ -140,6 +140,10 @@ func (c *Circle) Renew(ctx context.Context) error {
 		return nil
 	}
 	due := c.needsRenewal(s.chain[len(s.chain)-1])
+	// Another admin's renewal does not extend the founders' list, from which a member learns who the admins are.
+	if slices.Contains(c.Founding, c.Signer.Writer().Organisation) {
+		due = due || c.needsRenewal(s.chain[0])
+	}
 	if !s.amended && (c.Held() || !due) {
 		return nil
 	}

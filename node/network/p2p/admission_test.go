@@ -3,9 +3,12 @@ package p2p
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/libp2p/go-libp2p"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
@@ -88,4 +91,16 @@ func FuzzDecodeHello(f *testing.F) {
 			t.Errorf("accepted %v", m)
 		}
 	})
+}
+
+func TestAPeerWithoutAGreetingIsRefusedEvenAsABootstrapPeer(t *testing.T) {
+	silent, err := libp2p.New(libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"), libp2p.DisableRelay(), libp2p.DisableMetrics())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = silent.Close() })
+	n := start(t, newKey(t), func(c *Config) { c.Bootstrap = []string{fmt.Sprint(silent.Addrs()[0], "/p2p/", silent.ID())} })
+	if err := n.dialMember(peer.AddrInfo{ID: silent.ID(), Addrs: silent.Addrs()}); !errors.Is(err, ErrNoGreeting) {
+		t.Errorf("got %v, want %v", err, ErrNoGreeting)
+	}
 }
