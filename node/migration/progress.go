@@ -27,6 +27,7 @@ type progress struct {
 func (p *progress) begin(ctx context.Context, step int, name string) {
 	p.step, p.name = step, name
 	p.within(ctx)(0, 0)
+	p.logger.DebugContext(ctx, "beginning a migration", "step", step+1, "data", name)
 }
 
 // within returns a function that receives how many of the running step's items are done. total is 0 if it is unknown.

@@ -79,10 +79,10 @@ func (o *organisation) start() {
 }
 
 // launch starts the daemon and does not wait.
-func (o *organisation) launch() {
+func (o *organisation) launch(flags ...string) {
 	o.t.Helper()
 	o.log = &safeBuffer{}
-	args := append(slices.Clone(o.inside), o.program, "daemon")
+	args := slices.Concat(o.inside, []string{o.program, "daemon"}, flags)
 	o.cmd = exec.Command(args[0], args[1:]...)
 	o.cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home)
 	o.cmd.Stderr = o.log

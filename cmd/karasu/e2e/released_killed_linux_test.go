@@ -16,18 +16,14 @@ import (
 
 var killSeed = flag.Uint64("kill-seed", 0, "seed of the points at which a migration is killed")
 
-// The daemon logs these texts in this order during its first start on the home of a release.
-const (
-	backupBegins    = "backing up the home"
-	migrationBegins = "migrating the home"
-	migrationEnds   = "migration complete"
-	daemonIsReady   = "msg=ready"
-)
+// phaseBegins matches the lines that divide a first start into its phases: the backup, each migration, and the rest of
+// the start. The last line ends them.
+var phaseBegins = regexp.MustCompile(`backing up the home|beginning a migration.* step=\d+|migration complete|msg=ready`)
 
-// firstStart has the durations of the phases of an upgrade that nothing interrupts.
-type firstStart struct {
-	// startup lasts from the end of the migration until the daemon answers.
-	backup, migration, startup time.Duration
+// phase is a part of the first start on the home of a release, as a start without interruptions shows it.
+type phase struct {
+	line     string
+	duration time.Duration
 }
 
 func TestReleasedHomeSurvivesKillsOfItsMigration(t *testing.T) {
@@ -95,66 +91,74 @@ func (o *organisation) upgradedCopy() *organisation {
 	return home
 }
 
-// timeFirstStart starts the daemon.
-func (o *organisation) timeFirstStart() firstStart {
-	o.launch()
-	backup := o.awaitLine(backupBegins)
-	begin, end := o.awaitLine(migrationBegins), o.awaitLine(migrationEnds)
-	return firstStart{backup: begin.Sub(backup), migration: end.Sub(begin), startup: o.awaitLine(daemonIsReady).Sub(end)}
+// timeFirstStart starts the daemon, and returns the phases of that start.
+func (o *organisation) timeFirstStart() (phases []phase) {
+	o.launch("--log-level", "DEBUG")
+	lines, begin := o.awaitPhases(func(lines []string) bool { return len(lines) > 0 }), time.Now()
+	for i := 0; lines[i] != "msg=ready"; i++ {
+		lines = o.awaitPhases(func(lines []string) bool { return len(lines) > i+1 })
+		phases = append(phases, phase{line: lines[i], duration: time.Since(begin)})
+		begin = time.Now()
+	}
+	return phases
 }
 
-// awaitLine returns as soon as the daemon has logged any of some texts. A phase may last only milliseconds,
-// so this asks more often than [organisation.eventually].
-func (o *organisation) awaitLine(texts ...string) time.Time {
+// awaitPhases returns the lines of the phases that have begun, as soon as they satisfy a condition. A phase may last
+// only milliseconds, so this asks more often than [organisation.eventually].
+func (o *organisation) awaitPhases(ok func(lines []string) bool) []string {
 	o.t.Helper()
-	for deadline := time.Now().Add(waitLimit); !slices.ContainsFunc(texts, o.hasLogged); time.Sleep(500 * time.Microsecond) {
-		if time.Now().After(deadline) {
-			o.t.Fatalf("the daemon has logged none of %q:\n%s", texts, o.log)
+	for deadline := time.Now().Add(waitLimit); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		if lines := phaseBegins.FindAllString(o.log.String(), -1); ok(lines) {
+			return lines
 		}
 	}
-	return time.Now()
-}
-
-func (o *organisation) hasLogged(text string) bool { return strings.Contains(o.log.String(), text) }
-
-// killDuringUpgrade returns a copy of a home whose daemon was killed during its backup, several times during its
-// migration, and once after that. Timing cannot be repeated, so it tries again with shorter delays if the log shows
-// that a kill came too late.
-func (o *organisation) killDuringUpgrade(phases firstStart, random *rand.Rand) *organisation {
-	const attempts, minKills, maxKills = 8, 3, 8
-	within := func(d time.Duration) { time.Sleep(time.Duration(random.Float64() * float64(d))) }
-	for attempt := range attempts {
-		home := o.upgradedCopy()
-		home.launch()
-		home.awaitLine(backupBegins)
-		within(phases.backup >> attempt)
-		home.kill()
-
-		kills := 0
-		for ; kills < maxKills && !home.hasLogged(migrationEnds); kills++ {
-			home.launch()
-			home.awaitLine(migrationBegins, daemonIsReady)
-			within(phases.migration / 2 >> attempt)
-			home.kill()
-			if home.hasLogged(migrationEnds) || !home.hasLogged(migrationBegins) {
-				break
-			}
-			o.t.Log("killed after", resumedStep.FindString(home.log.String()))
-		}
-		if kills < minKills {
-			continue
-		}
-		home.launch()
-		home.awaitLine(migrationEnds, daemonIsReady)
-		within(phases.startup)
-		home.kill()
-		return home
-	}
-	o.t.Fatalf("none of %d attempts had %d kills within a migration of %s", attempts, minKills, phases.migration)
+	o.t.Fatalf("the start has not reached the expected phase:\n%s", o.log)
 	return nil
 }
 
-var resumedStep = regexp.MustCompile(`step=\d+ steps=\d+`)
+// killIn starts the daemon, and kills it some time after it has begun one of the phases. It returns the index of the
+// phase in which the daemon died, which is len(phases) if it was ready.
+func (o *organisation) killIn(phases []phase, index int, delay time.Duration) (reached int) {
+	indexOfLast := func(lines []string) int {
+		if len(lines) == 0 {
+			return -1
+		}
+		if i := slices.IndexFunc(phases, func(p phase) bool { return p.line == lines[len(lines)-1] }); i >= 0 {
+			return i
+		}
+		return len(phases)
+	}
+	o.launch("--log-level", "DEBUG")
+	o.awaitPhases(func(lines []string) bool { return indexOfLast(lines) >= index })
+	time.Sleep(delay)
+	o.kill()
+	return indexOfLast(phaseBegins.FindAllString(o.log.String(), -1))
+}
+
+// killDuringUpgrade returns a copy of a home whose daemon was killed at a random point in half of the phases. A kill
+// may come later than it was meant to. If the log shows too few within the migrations, another copy gets the next draws.
+func (o *organisation) killDuringUpgrade(phases []phase, random *rand.Rand) *organisation {
+	const attempts, minKills = 8, 3
+	lastMigration := len(phases) - 2
+	for range attempts {
+		home, kills := o.upgradedCopy(), 0
+		for _, index := range slices.Sorted(slices.Values(random.Perm(len(phases))[:len(phases)/2])) {
+			reached := home.killIn(phases, index, time.Duration(random.Float64()*float64(phases[index].duration)))
+			o.t.Logf("the kill in phase %d of %d came in phase %d", index, len(phases), reached)
+			if reached > lastMigration {
+				break
+			}
+			if isAfterBackup := reached > 0; isAfterBackup {
+				kills++
+			}
+		}
+		if kills >= minKills {
+			return home
+		}
+	}
+	o.t.Fatalf("none of %d attempts had %d kills within the migrations %v", attempts, minKills, phases)
+	return nil
+}
 
 // migratedState returns what a home has stored and what it has ever published, once that has settled.
 func (o *organisation) migratedState(r release) object {
