@@ -194,7 +194,6 @@ type Handover struct {
 	kind rationale.Objection
 }
 
-// is also recognises the objection of a value that was not made here, and so has only the clause.
 func (h Handover) is(o rationale.Objection) bool {
 	return h.kind == o
 }
