@@ -40,16 +40,16 @@ func TestARunOutwaitsTheLeaseOfADaemonThatDiedElsewhere(t *testing.T) {
 	p.types("run --job j --baseline 2xm5.xlarge -- echo on {nodes}", "", 0, "on 2", "(baseline)")
 }
 
-// A migration needs space for its backup. Without that, the home stays as its release can read it.
+// A migration needs space. Without that, the home stays as its release can read it.
 func TestReleasedHomeOnAFullDisk(t *testing.T) {
-	withRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
+	sinceRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
 		p := onSmallDisk(t)
 		p.program = o.program
 		p.types("import csv -", kmeansRuns("j"), 0)
 		p.must("daemon", "--stop")
 		p.leaveFree(30 << 10)
 		p.program = binary
-		p.types("recommend --job j", "", 1, "no space left")
+		p.types("recommend --job j", "", 3, "no space left")
 		p.leaveFree(120 << 10)
 		for _, p.program = range []string{o.program, binary} {
 			p.types("recommend --job j", "", 0, "Based on 4 own runs")

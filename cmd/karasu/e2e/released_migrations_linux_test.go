@@ -41,16 +41,14 @@ func (o *organisation) startWithOversizedJob() (isResized func() bool) {
 	}
 }
 
-func TestReleasedObservedJobWaitsForResume(t *testing.T) {
-	withRelease(t, "0.5.0", func(t *testing.T, _ release, o *organisation) { testObservedJob(t, o, false) })
-}
+func TestReleasedObservedJobWaitsForResume(t *testing.T) { withRelease(t, "0.5.0", testObservedJob) }
 
 // Release 0.15.0 has stored that the job is only observed, both in the daemon and in the spool.
-func TestReleasedObservedJobWaitsForResumeAfterTwoUpgrades(t *testing.T) {
-	withRelease(t, "0.5.0", func(t *testing.T, _ release, o *organisation) { testObservedJob(t, o, true) })
+func TestReleasedJobWithStoredConventionsWaitsForResume(t *testing.T) {
+	withRelease(t, "0.15.0", testObservedJob)
 }
 
-func testObservedJob(t *testing.T, o *organisation, passesLatestRelease bool) {
+func testObservedJob(t *testing.T, r release, o *organisation) {
 	const (
 		latest   = "0.15.0"
 		submits  = "run --job plain --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true"
@@ -63,14 +61,13 @@ func testObservedJob(t *testing.T, o *organisation, passesLatestRelease bool) {
 			t.Errorf("the job is resized under %s", under)
 		}
 	}
+	if r.version == latest { // it takes a job that has run as a script for one of 0.5.0
+		o.line("run --job foam --target 2h -- true")
+	}
 	staysObserved("its own release")
 	o.line(submits)
 	o.line(withText)
-	if passesLatestRelease {
-		o.stop()
-		o.useRelease(latest)
-		o.start()
-		staysObserved("the latest release")
+	if r.version == latest {
 		o.stop()
 		o.program = binary
 		staysObserved("today's command, before the daemon has started")

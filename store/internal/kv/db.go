@@ -70,7 +70,8 @@ func Open(dir, kind string, opts Options) (*DB, error) {
 		return nil, err
 	}
 	full := room.forWrite()
-	if full != nil && !made {
+	// Without space, a database can still be read. One that was relabelled but not migrated could be read by nobody.
+	if full != nil && (!made || OlderVersion(dir, kind) > 0) {
 		return nil, full
 	}
 	if made {
