@@ -10,7 +10,7 @@ import (
 )
 
 // decisions are the settings that Karasu has chosen for a home by itself. They are stored outside config.toml,
-// because a command of an earlier release rejects a key there that it does not know. config.toml overrides them.
+// which belongs to the user and overrides them.
 type decisions struct {
 	FollowHubs   *bool `json:"follow_hubs,omitempty"`
 	ModelSpreads *bool `json:"model_spreads,omitempty"`
