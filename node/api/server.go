@@ -28,9 +28,6 @@ const (
 	idleTimeout       = 2 * time.Minute
 )
 
-// ErrSocket is wrapped by errors about the unix socket.
-var ErrSocket = listener.ErrSocket
-
 // Options of a [Server].
 type Options struct {
 	// Socket is the path of the unix socket.
@@ -148,40 +145,36 @@ func (s *Server) Stop(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// CheckSocketPath says whether a socket may have so long a path. The error wraps
-// [ErrSocket].
-func CheckSocketPath(path string) error { return listener.CheckSocketPath(path) }
-
 func listenUnix(path string) (net.Listener, error) {
-	if err := CheckSocketPath(path); err != nil {
+	if err := listener.CheckSocketPath(path); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrSocket, err)
+		return nil, fmt.Errorf("%w: %w", listener.ErrSocket, err)
 	}
 	if info, err := os.Lstat(path); err == nil {
 		if info.Mode()&os.ModeSocket == 0 {
-			return nil, fmt.Errorf("%w: %s exists and is not a socket; move it away", ErrSocket, path)
+			return nil, fmt.Errorf("%w: %s exists and is not a socket; move it away", listener.ErrSocket, path)
 		}
 		if err := os.Remove(path); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrSocket, err)
+			return nil, fmt.Errorf("%w: %w", listener.ErrSocket, err)
 		}
 	}
 	// The socket is made in a folder of mode 0700 and renamed once its mode is set,
 	// so that there is no moment in which others could connect.
 	dir, err := os.MkdirTemp(filepath.Dir(path), ".s")
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrSocket, err)
+		return nil, fmt.Errorf("%w: %w", listener.ErrSocket, err)
 	}
 	defer func() { _ = os.Remove(dir) }()
 	temporary := filepath.Join(dir, "s")
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: temporary, Net: "unix"})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrSocket, err)
+		return nil, fmt.Errorf("%w: %w", listener.ErrSocket, err)
 	}
 	l.SetUnlinkOnClose(false)
 	if err := errors.Join(os.Chmod(temporary, 0o600), os.Rename(temporary, path)); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", ErrSocket, err), l.Close())
+		return nil, errors.Join(fmt.Errorf("%w: %w", listener.ErrSocket, err), l.Close())
 	}
 	return &unixListener{l, path}, nil
 }

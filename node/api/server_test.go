@@ -18,6 +18,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
+	"github.com/karasu-project/karasu/node/base/listener"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/private"
@@ -154,8 +155,8 @@ func TestSocketPathIsChecked(t *testing.T) {
 	}
 	for _, socket := range []string{file, filepath.Join(dir, strings.Repeat("x", 120))} {
 		s := api.NewServer(&api.Service{}, api.Options{Socket: socket, Logger: slog.New(slog.DiscardHandler)})
-		if err := s.Start(t.Context()); !errors.Is(err, api.ErrSocket) {
-			t.Errorf("%s: error %v, want %v", socket, err, api.ErrSocket)
+		if err := s.Start(t.Context()); !errors.Is(err, listener.ErrSocket) {
+			t.Errorf("%s: error %v, want %v", socket, err, listener.ErrSocket)
 			_ = s.Stop(t.Context())
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
+	"github.com/karasu-project/karasu/node/base/listener"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
@@ -204,7 +205,7 @@ func (h Home) HasIdentity() bool {
 }
 
 // CheckSocket says whether the system allows a socket at [Home.Socket].
-func (h Home) CheckSocket() error { return CheckSocketPath(h.Socket()) }
+func (h Home) CheckSocket() error { return listener.CheckSocketPath(h.Socket()) }
 
 func newIdentity(path string) error {
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)

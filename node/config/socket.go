@@ -10,15 +10,8 @@ import (
 // shortTempDir replaces a TMPDIR that is too long for a socket. It exists on Linux and macOS.
 const shortTempDir = "/tmp"
 
-// ErrSocket is wrapped by errors about the unix socket.
-var ErrSocket = listener.ErrSocket
-
-// CheckSocketPath says whether a socket may have so long a path. The error wraps
-// [ErrSocket].
-func CheckSocketPath(path string) error { return listener.CheckSocketPath(path) }
-
 // TemporaryHome returns the home of a short-lived node in dir. If that path is too long for a socket,
-// the socket gets a private folder in /tmp, which release removes. The error wraps [ErrSocket].
+// the socket gets a private folder in /tmp, which release removes. The error wraps [listener.ErrSocket].
 func TemporaryHome(dir string) (home Home, release func() error, err error) {
 	home = Home{ConfigDir: dir, DataDir: dir, RuntimeDir: dir}
 	if home.CheckSocket() == nil {
@@ -26,7 +19,7 @@ func TemporaryHome(dir string) (home Home, release func() error, err error) {
 	}
 	sockets, err := os.MkdirTemp(shortTempDir, "karasu-socket-")
 	if err != nil {
-		return Home{}, nil, fmt.Errorf("%w: %w; set TMPDIR to a folder with a shorter path", ErrSocket, err)
+		return Home{}, nil, fmt.Errorf("%w: %w; set TMPDIR to a folder with a shorter path", listener.ErrSocket, err)
 	}
 	home.RuntimeDir = sockets
 	return home, func() error { return os.RemoveAll(sockets) }, nil
