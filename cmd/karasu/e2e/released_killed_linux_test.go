@@ -160,11 +160,17 @@ func (o *organisation) killDuringUpgrade(phases []phase, random *rand.Rand) *org
 	return nil
 }
 
-// migratedState returns what a home has stored and what it has ever published, once that has settled.
+// migratedState returns what a home has stored and has published, once that has settled.
 func (o *organisation) migratedState(r release) object {
 	o.line("share publish")
+	// A start deletes the retractions of records that were never sent, and a killed home may have had one more.
+	o.stop()
+	o.start()
 	state := object{"preview": o.settledPreview()}
-	queries := []string{"runs list", "jobs list", "search list", "search status --job searched", "elastic status cnn", "elastic status a", "share retract", "records list", "tune status"}
+	queries := []string{
+		"runs list", "jobs list", "search list", "search status --job searched", "elastic status cnn", "elastic status a", "share retract", "tune status",
+		"records list --topic aws-ec2/*/*", "records list --topic uni/*/*", // not the announcement, which each start may revise
+	}
 	if !r.isBefore("0.2.0") {
 		queries = append(queries, "tune status --job etl")
 	}

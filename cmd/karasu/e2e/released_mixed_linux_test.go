@@ -74,7 +74,11 @@ func testUpgradedHubs(t *testing.T, _ release, released *organisation) {
 	hubs[0].eventually("the hubs meet", func() bool { return strings.Contains(hubs[0].must("peers", "--json"), second) })
 	member.stop()
 
-	upgradeTogether(hubs...)
+	// A hub remembers the peers that it has when it stops, so each stops once while the other runs.
+	hubs[0].stop()
+	hubs[0].start()
+	hubs[1].eventually("the hubs meet again", func() bool { return hubs[0].status().Peers == 1 && hubs[1].status().Peers == 1 })
+	upgradeTogether(hubs[1], hubs[0])
 	hubs[0].publishStudy("upgraded")
 	hubs[1].awaitStudies(1)
 
