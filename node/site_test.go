@@ -246,6 +246,7 @@ func TestSiteApprovalOfAnEarlierRelease(t *testing.T) {
 	for id := range approvals.WithRuns() {
 		s.check(db.SetApprovedRuns(t.Context(), id, nil))
 	}
+	s.check(db.SetMigrationState(private.MigrationState{}))
 	s.check(db.Close())
 
 	s.start()
