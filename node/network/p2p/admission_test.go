@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/network"
+
 	"github.com/libp2p/go-libp2p"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -102,5 +104,9 @@ func TestAPeerWithoutAGreetingIsRefusedEvenAsABootstrapPeer(t *testing.T) {
 	n := start(t, newKey(t), func(c *Config) { c.Bootstrap = []string{fmt.Sprint(silent.Addrs()[0], "/p2p/", silent.ID())} })
 	if err := n.dialMember(peer.AddrInfo{ID: silent.ID(), Addrs: silent.Addrs()}); !errors.Is(err, ErrNoGreeting) {
 		t.Errorf("got %v, want %v", err, ErrNoGreeting)
+	}
+	silent.SetStreamHandler(overviewProtocol, func(s network.Stream) { _ = s.Close() })
+	if _, err := AskOverview(t.Context(), nil, peer.AddrInfo{ID: silent.ID(), Addrs: silent.Addrs()}); !errors.Is(err, ErrNoGreeting) {
+		t.Errorf("before joining: got %v, want %v", err, ErrNoGreeting)
 	}
 }

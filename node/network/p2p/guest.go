@@ -73,6 +73,10 @@ func callOnce(ctx context.Context, key crypto.PrivKey, psk pnet.PSK, to peer.Add
 	case err != nil:
 		return nil, errors.New(dialReason(err))
 	}
+	// A peer that does not greet would answer this call, and then be refused by the caller's daemon.
+	if id == overviewProtocol && n.lacksGreeting(to.ID) { //nolint:contextcheck // ctx closes the network, which ends the greeting
+		return nil, ErrNoGreeting
+	}
 	s, err := n.host.NewStream(ctx, to.ID, id)
 	if err != nil {
 		return nil, err

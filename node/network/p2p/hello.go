@@ -117,3 +117,11 @@ func decodeHello(raw []byte) (*karasuv1.Hello, error) {
 	}
 	return &m, nil
 }
+
+// lacksGreeting reports whether a connected peer has said that it does not know the protocol.
+func (n *Network) lacksGreeting(id peer.ID) bool {
+	return slices.ContainsFunc(n.host.Network().ConnsToPeer(id), func(c network.Conn) bool {
+		hello, err := n.askHello(c)
+		return hello == nil && err == nil
+	})
+}

@@ -46,7 +46,7 @@ func (n *Network) ServeOverview(describe func() ([]byte, error)) {
 
 // AskOverview fetches a summary of a peer's network; see [Network.ServeOverview]. It connects with a
 // throwaway key, so the peer learns only the caller's IP address. The error is [ErrRejected] if the peer
-// has a circle or an allowlist, and [ErrNoOverview] if the peer does not support the protocol.
+// has a circle or an allowlist, [ErrNoGreeting] if a daemon would refuse it, and [ErrNoOverview] if it gives none.
 func AskOverview(ctx context.Context, psk pnet.PSK, to peer.AddrInfo) ([]byte, error) {
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {

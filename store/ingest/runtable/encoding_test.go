@@ -42,6 +42,9 @@ func TestLegacyCodePagesAreRefusedWhereTheyAreUsed(t *testing.T) {
 		{name: "argument", codePage: charmap.Windows1252, table: "nodes,runtime_s,arg.city\n2,900,Köln\n"},
 		{name: "number", codePage: charmap.Windows1252, table: header + "etl,2,1\u00a0900\n"},
 		{name: "column of units", codePage: charmap.Windows1252, table: "nodes,time,unit\n2,900000,µs\n", options: runtable.Options{Guess: true}},
+		{name: "row of units", codePage: charmap.Windows1252, table: "nodes,runtime\n,µs\n2,8000000\n"},
+		{name: "series that differ in an accent", codePage: charmap.Windows1252, options: runtable.Options{Guess: true},
+			table: "mesh,p,time_sec\nflügel,1,800\nflügel,2,410\nflügel,4,215\nflögel,1,1560\nflögel,2,810\nflögel,4,435\n"},
 		{name: "condition", codePage: charmap.Windows1252, table: "nodes,runtime_s,state\n2,900,überschritten\n", options: runtable.Options{Mapping: mapping(t, byState)}},
 		{name: "JSON", codePage: charmap.Windows1252, table: `{"job":"Umsätze","nodes":2,"runtime_s":900}`},
 	} {

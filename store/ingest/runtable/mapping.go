@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 
@@ -275,7 +276,15 @@ func stem(name string) string {
 	return lower(s)
 }
 
-func lower(s string) string { return strings.ToLower(strings.TrimSpace(s)) }
+// lower trims a name or a value, and gives it one case. Text that is not UTF-8 keeps its bytes, since converting it
+// would make different values equal, and hide that it must be refused.
+func lower(s string) string {
+	s = strings.TrimSpace(s)
+	if !utf8.ValidString(s) {
+		return s
+	}
+	return strings.ToLower(s)
+}
 
 // documented says whether there is such a column of [Columns].
 func documented(name string) bool {

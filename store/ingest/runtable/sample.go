@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/units"
 )
 
@@ -157,6 +158,10 @@ func (t *Table) takeUnitsRow(p *plan, s *sample, header []string) error {
 		return err
 	}
 	for column, i := range p.at {
+		// This refuses the whole table, because without a unit such as µs all other rows would be misread.
+		if err := delimited.CheckCell(value(first.record, i)); err != nil {
+			return fmt.Errorf("%w: a unit in line %d %w", ErrHeader, first.place, err)
+		}
 		if unit := strings.Trim(value(first.record, i), "()[]"); unit != "" && checkUnit(column, unit) == nil {
 			p.units[column], found = unit, true
 		}
