@@ -100,7 +100,7 @@ func migrateJournal(dir string) error {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(dir, logbookFile)); err != nil {
-		return nil //nolint:nilerr // most journals have none
+		return nil // most journals have none
 	}
 	lock, err := openLock(dir)
 	if err != nil {

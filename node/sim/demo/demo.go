@@ -17,7 +17,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/config"
-	nodeconfig "github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/p2p"
 	"github.com/karasu-project/karasu/node/share"
 )
@@ -247,7 +246,7 @@ type nodeOptions struct {
 func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) (_ *member, err error) {
 	name := o.name
 	folder := filepath.Join(dir, name)
-	home, release, err := nodeconfig.TemporaryHome(folder)
+	home, release, err := config.TemporaryHome(folder)
 	if err != nil {
 		return nil, err
 	}
@@ -268,12 +267,12 @@ func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) 
 	if err := os.WriteFile(home.ConfigFile(), settings, 0o600); err != nil {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
-	config, err := config.Load(home)
+	cfg, err := config.Load(home)
 	if err != nil {
 		return nil, err
 	}
 	loopback := p2p.Loopback()
-	app, err := node.New(ctx, home, config, node.Options{Network: &loopback, NoAPI: !o.api})
+	app, err := node.New(ctx, home, cfg, node.Options{Network: &loopback, NoAPI: !o.api})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/karasu-project/karasu/node"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
-	nodeconfig "github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -45,7 +44,7 @@ func (t *Table) withNode(ctx context.Context, name string, use func(*daemon) err
 
 // withDaemon runs a node in a new or copied home until use returns. It has default settings, apart from changes.
 func withDaemon(ctx context.Context, dir string, use func(*daemon) error, changes ...func(*config.Config)) (err error) {
-	home, release, err := nodeconfig.TemporaryHome(dir)
+	home, release, err := config.TemporaryHome(dir)
 	if err != nil {
 		return err
 	}
@@ -58,15 +57,15 @@ func withDaemon(ctx context.Context, dir string, use func(*daemon) error, change
 	if err != nil {
 		return err
 	}
-	config, err := config.Load(home)
+	cfg, err := config.Load(home)
 	if err != nil {
 		return err
 	}
-	config.Catalog.File = filepath.Join("..", catalogFile)
+	cfg.Catalog.File = filepath.Join("..", catalogFile)
 	for _, change := range changes {
-		change(&config)
+		change(&cfg)
 	}
-	app, err := node.New(ctx, home, config, node.Options{})
+	app, err := node.New(ctx, home, cfg, node.Options{})
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,6 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-func compareIDs(a, b commons.ID) int { return bytes.Compare(a[:], b[:]) }
-
 // packIDs concatenates ids.
 func packIDs(ids []commons.ID) []byte {
 	out := make([]byte, 0, len(ids)*len(commons.ID{}))
