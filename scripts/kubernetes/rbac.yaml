@@ -45,9 +45,10 @@ rules:
   - apiGroups: [kubeflow.org]
     resources: [pytorchjobs/status, tfjobs/status]
     verbs: [patch]
-  - apiGroups: [trainer.kubeflow.org]
-    resources: [trainjobs/status]
-    verbs: [patch]
+  # A TrainJob's advice is an Event, because Kubeflow's SDK takes any condition for a sign that the job is not running.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

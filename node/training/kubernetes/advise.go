@@ -142,14 +142,17 @@ func (c *Controller) resource(w *workload) dynamic.ResourceInterface {
 	return c.client.Resource(w.kind.resource).Namespace(w.object.GetNamespace())
 }
 
-// advise writes advice to the object, if it is not there. It goes by the status in both
-// cases, so that whoever may advise need not be allowed to change what runs.
+// advise writes advice to the object, if it is not there. It uses the status or an Event,
+// so that whoever may advise need not be allowed to change what runs.
 func (c *Controller) advise(ctx context.Context, w *workload, a Advice) error {
 	raw, err := json.Marshal(a)
 	if err != nil {
 		return err
 	}
 	text := string(raw)
+	if w.kind.advisedByEvent {
+		return c.adviseByEvent(ctx, w, text)
+	}
 	if !w.kind.custom {
 		if adviceOn(w.kind, w.object) == text {
 			return nil

@@ -18,9 +18,12 @@ const anything = -1
 
 // remembered is the last advice to a workload: this controller's, or what one before it
 // wrote to the object.
-func (c *Controller) remembered(w *workload) (Advice, bool) {
+func (c *Controller) remembered(ctx context.Context, w *workload) (Advice, bool) {
 	if a, ok := c.last[w.job.ID]; ok {
 		return a, true
+	}
+	if w.kind.advisedByEvent {
+		return parseAdvice(w.job.ID, c.adviceInEvent(ctx, w))
 	}
 	return parseAdvice(w.job.ID, adviceOn(w.kind, w.object))
 }
@@ -29,7 +32,7 @@ func (c *Controller) remembered(w *workload) (Advice, bool) {
 // is carried out, a workload goes from what it asked for to what the plan says; where somebody
 // else has set another number meanwhile, it stays. An error is one that may pass.
 func (c *Controller) settle(ctx context.Context, w *workload, d elastic.Decision, pods []*unstructured.Unstructured) (Advice, error) {
-	last, known := c.remembered(w)
+	last, known := c.remembered(ctx, w)
 	if known && last.settles(d) {
 		if c.Apply && last.Number == d.Number && c.left(w) == "" {
 			last.awaitResize(c.resize(ctx, w, d, pods)) // including pods started since
@@ -130,13 +133,20 @@ func (w *workload) scalings(d elastic.Decision, last Advice, a *Advice) (changes
 const (
 	paused       = "the job is paused (suspended or scaled to 0 workers)"
 	failed       = "a request failed; see the controller's log"
+	underKueue   = "Kueue manages the job, and would queue it again after a change"
 	serversFixed = "the parameter servers of a running TFJob cannot be scaled"
 )
+
+// kueueLabel names the queue of a job that Kueue manages.
+const kueueLabel = "kueue.x-k8s.io/queue-name"
 
 // left says why a workload is left alone altogether; empty if it is not.
 func (c *Controller) left(w *workload) string {
 	if w.kind.paused(w.object) {
 		return paused
+	}
+	if w.object.GetLabels()[kueueLabel] != "" {
+		return underKueue
 	}
 	return c.autoscaled(w)
 }

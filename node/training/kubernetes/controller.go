@@ -90,6 +90,7 @@ type Controller struct {
 	// last is the advice that was given last, by job; resized is the last resize, by pod UID.
 	last    map[string]Advice
 	resized map[string]resizeAttempt
+	events  map[string]adviceEvent // by job
 	told    map[elastic.Event]bool
 	said    map[string]string // what went wrong, by what it was about
 	saidMu  sync.Mutex
@@ -112,7 +113,7 @@ func New(o Options) (*Controller, error) {
 	}
 	c := &Controller{
 		Options: o, client: client, mirrors: map[*kind]*mirror{}, changed: make(chan struct{}, 1),
-		jobs: map[string]*kind{}, ids: map[string]string{}, last: map[string]Advice{}, resized: map[string]resizeAttempt{}, told: map[elastic.Event]bool{}, said: map[string]string{},
+		jobs: map[string]*kind{}, ids: map[string]string{}, last: map[string]Advice{}, events: map[string]adviceEvent{}, resized: map[string]resizeAttempt{}, told: map[elastic.Event]bool{}, said: map[string]string{},
 	}
 	follow := func(what string, r schema.GroupVersionResource) *mirror {
 		return &mirror{
@@ -240,7 +241,7 @@ func (c *Controller) drive(ctx context.Context, w *workload, pods []*unstructure
 			return errors.New(paused + "; waiting until it resumes")
 		}
 		job := w.job
-		if _, known := c.remembered(w); w.choose && !known { // else it runs already
+		if _, known := c.remembered(ctx, w); w.choose && !known { // else it runs already
 			job.Current.Workers.Replicas = 0
 			job.NoGPU = job.Current.Workers.Pod.GPU == 0 // the pod template requests none
 		}
@@ -311,5 +312,6 @@ func (c *Controller) finish(ctx context.Context, k *kind, here map[string]bool) 
 		c.say(id, nil)
 		delete(c.jobs, id)
 		delete(c.last, id)
+		delete(c.events, id)
 	}
 }

@@ -23,7 +23,9 @@ func TestCluster(t *testing.T) {
 		{"roles", testRoles},     // first: it begins with nothing but the manifest
 		{"dlrover", testDLRover}, // installs the ScalePlan CRD
 		{"kubeflow", testKubeflow},
+		{"kueue", testKueue},
 		{"resize", testResize},
+		{"sidecar", testSidecar},
 		{"apply", testApply},
 		{"kinds", testKinds},
 		{"restart", testRestart},

@@ -244,3 +244,12 @@ func adviceTo(k *kind, o *unstructured.Unstructured) Advice {
 	_ = json.Unmarshal([]byte(adviceOn(k, o)), &a)
 	return a
 }
+
+// adviceInEventOf returns the advice in an object's Event, or the zero value while there is none.
+func adviceInEventOf(c *kubetest.Cluster, o *unstructured.Unstructured) (a Advice) {
+	if event := c.Get(eventResource, eventName(o)); event != nil {
+		text, _, _ := unstructured.NestedString(event.Object, "message")
+		_ = json.Unmarshal([]byte(text), &a)
+	}
+	return a
+}

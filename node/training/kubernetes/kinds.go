@@ -19,6 +19,8 @@ type kind struct {
 	roles    map[elastic.Role]string
 	// leads are roles that train beside the workers and whose number is not changed.
 	leads []string
+	// containerName is the name that the operator expects of, or gives to, the container that trains.
+	containerName string
 	// jobLabel and roleLabel are how pods of custom objects name their job and role.
 	jobLabel, roleLabel string
 	// fixed returns why an object's worker count cannot change while it runs, or "" if it can.
@@ -34,6 +36,9 @@ type kind struct {
 	nestedStatus bool
 	// trainer is set where spec.trainer describes the workers, without a pod template.
 	trainer bool
+	// advisedByEvent is set where any condition would hide that the job is running: Kubeflow's SDK calls a TrainJob
+	// running only while it has none.
+	advisedByEvent bool
 }
 
 var (
@@ -44,13 +49,13 @@ var (
 		{
 			name: "ElasticJob", custom: true, scalePlans: true, nestedStatus: true, suspend: []string{"spec", "suspend"},
 			resource: schema.GroupVersionResource{Group: "elastic.iml.github.io", Version: "v1alpha1", Resource: "elasticjobs"},
-			replicas: "replicaSpecs", roles: map[elastic.Role]string{elastic.Worker: "worker", elastic.Server: "ps"}, leads: []string{"chief"},
+			replicas: "replicaSpecs", roles: map[elastic.Role]string{elastic.Worker: "worker", elastic.Server: "ps"}, leads: []string{"chief"}, containerName: "main",
 			jobLabel: "elasticjob.dlrover/name", roleLabel: "elasticjob.dlrover/replica-type",
 		},
-		kubeflow("PyTorchJob", "pytorchjobs", "pytorchReplicaSpecs", map[elastic.Role]string{elastic.Worker: "Worker"}, []string{"Master"}, fixedPyTorch),
-		kubeflow("TFJob", "tfjobs", "tfReplicaSpecs", map[elastic.Role]string{elastic.Worker: "Worker", elastic.Server: "PS"}, []string{"Chief", "Master"}, fixedTensorFlow),
+		kubeflow("PyTorchJob", "pytorchjobs", "pytorchReplicaSpecs", "pytorch", map[elastic.Role]string{elastic.Worker: "Worker"}, []string{"Master"}, fixedPyTorch),
+		kubeflow("TFJob", "tfjobs", "tfReplicaSpecs", "tensorflow", map[elastic.Role]string{elastic.Worker: "Worker", elastic.Server: "PS"}, []string{"Chief", "Master"}, fixedTensorFlow),
 		{
-			name: "TrainJob", custom: true, trainer: true, suspend: []string{"spec", "suspend"},
+			name: "TrainJob", custom: true, trainer: true, advisedByEvent: true, containerName: "node", suspend: []string{"spec", "suspend"},
 			resource: schema.GroupVersionResource{Group: "trainer.kubeflow.org", Version: "v1alpha1", Resource: "trainjobs"},
 			roles:    map[elastic.Role]string{elastic.Worker: "node"},
 			jobLabel: "jobset.sigs.k8s.io/jobset-name", roleLabel: "jobset.sigs.k8s.io/replicatedjob-name",
@@ -61,10 +66,10 @@ var (
 	}
 )
 
-func kubeflow(name, resource, replicas string, roles map[elastic.Role]string, leads []string, fixed func(*unstructured.Unstructured) string) *kind {
+func kubeflow(name, resource, replicas, container string, roles map[elastic.Role]string, leads []string, fixed func(*unstructured.Unstructured) string) *kind {
 	return &kind{
 		name: name, custom: true, resource: schema.GroupVersionResource{Group: "kubeflow.org", Version: "v1", Resource: resource},
-		replicas: replicas, roles: roles, leads: leads, fixed: fixed, fixedServers: true, suspend: []string{"spec", "runPolicy", "suspend"},
+		replicas: replicas, containerName: container, roles: roles, leads: leads, fixed: fixed, fixedServers: true, suspend: []string{"spec", "runPolicy", "suspend"},
 		jobLabel: "training.kubeflow.org/job-name", roleLabel: "training.kubeflow.org/replica-type",
 	}
 }
@@ -106,7 +111,31 @@ func (k *kind) container(o *unstructured.Unstructured, role elastic.Role) map[st
 	if k.trainer {
 		return map[string]any{"resources": template["resourcesPerNode"]}
 	}
-	return firstContainer(template)
+	return containerNamed(template, k.containerName)
+}
+
+// trainerIn returns the training container of a pod. A sidecar may have been injected before it.
+func (w *workload) trainerIn(pod *unstructured.Unstructured, role elastic.Role) map[string]any {
+	inTemplate, _ := w.kind.container(w.object, role)["name"].(string)
+	return containerNamed(pod.Object, w.kind.containerName, inTemplate)
+}
+
+// containerNamed returns the container of a pod or pod template that has the first of some names. If none has any, it
+// returns the first container, or nil.
+func containerNamed(pod map[string]any, names ...string) map[string]any {
+	containers, _, _ := unstructured.NestedSlice(pod, "spec", "containers")
+	for _, name := range names {
+		for _, c := range containers {
+			if container, _ := c.(map[string]any); container["name"] == name {
+				return container
+			}
+		}
+	}
+	if len(containers) == 0 {
+		return nil
+	}
+	first, _ := containers[0].(map[string]any)
+	return first
 }
 
 // paused reports whether a job is suspended or scaled to zero workers.

@@ -15,7 +15,11 @@ import (
 func expect(t *testing.T, c *kubetest.Cluster, k *kind, name string, outcome Outcome, reason string, workers int) {
 	t.Helper()
 	c.Until(name+" is "+string(outcome)+": "+reason, func() bool {
-		a := adviceTo(k, c.Get(k.resource, name))
+		o := c.Get(k.resource, name)
+		a := adviceTo(k, o)
+		if k.advisedByEvent {
+			a = adviceInEventOf(c, o)
+		}
 		return a.Outcome == outcome && strings.Contains(a.Standing, reason)
 	})
 	if n := replicas(k, c.Get(k.resource, name)); n != workers {
@@ -96,6 +100,9 @@ spec: {runtimeRef: {name: torch}, trainer: {numNodes: 2, resourcesPerNode: {limi
 	expect(t, c, train, "train", Applied, "", 2)
 	if j, _ := d.of("train"); j.Current.Workers.Pod != (elastic.Resources{Memory: 8 << 30, GPU: 4}) {
 		t.Errorf("the TrainJob's workers are %+v", j.Current.Workers)
+	}
+	if conditions := train.conditions(c.Get(train.resource, "train")); len(conditions) > 0 {
+		t.Errorf("Kubeflow's SDK would not see the TrainJob as running: %v", conditions)
 	}
 	d.change("train", 4, 0)
 	expect(t, c, train, "train", Held, "spec.trainer.numNodes", 2)

@@ -43,7 +43,8 @@ func TestResizeKeepsTheClass(t *testing.T) {
 		{"nothing bounded", `{}`, elastic.Resources{}, elastic.Resources{CPU: 3, Memory: 1 << 30}, nil, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			patch := resizePatch(podOf(t, `{"metadata":{"resourceVersion":"7"},"spec":{"containers":[{"name":"a","resources":`+tt.resources+`},{"name":"b"}]}}`), tt.asked, tt.want)
+			o := podOf(t, `{"metadata":{"resourceVersion":"7"},"spec":{"containers":[{"name":"a","resources":`+tt.resources+`},{"name":"b"}]}}`)
+			patch := resizePatch(o, containerNamed(o.Object), tt.asked, tt.want)
 			if tt.requests == nil && tt.limits == nil {
 				if patch != nil {
 					t.Errorf("patched with %v", patch)
@@ -81,7 +82,7 @@ func TestGPUsAreReadAndNotResized(t *testing.T) {
 		}
 		more := has
 		more.GPU = 16
-		if patch := resizePatch(o, has, more); patch != nil {
+		if patch := resizePatch(o, containerNamed(o.Object), has, more); patch != nil {
 			t.Errorf("%s: resized by %v", name, patch)
 		}
 	}
@@ -92,7 +93,7 @@ func TestLimitOfAnOldOutOfMemory(t *testing.T) {
   "spec":{"containers":[{"name":"a","resources":{"limits":{"memory":"2Gi"}}}]},
   "status":{"containerStatuses":[{"name":"a","lastState":{"terminated":{"reason":"OOMKilled","finishedAt":"2026-03-01T12:00:00Z"}},
     "state":{"terminated":{"reason":"OOMKilled","finishedAt":"2026-03-01T12:10:00Z"}}}]}}`)
-	w := &workload{job: elastic.Job{ID: "j"}}
+	w := &workload{kind: kinds[0], object: &unstructured.Unstructured{}, job: elastic.Job{ID: "j"}}
 	events := w.troubles(o, elastic.Worker, time.Date(2026, 3, 1, 13, 0, 0, 0, time.UTC))
 	if len(events) != 2 || events[0].Memory != 0 || events[1].Memory != 2<<30 {
 		t.Errorf("got %+v, want the first without a limit, the second with 2 GiB", events)
@@ -214,7 +215,7 @@ func FuzzObject(f *testing.F) {
 				}
 			}
 			scalePlan(w, d)
-			resizePatch(p, elastic.Resources{CPU: 1}, elastic.Resources{CPU: 2, Memory: 1})
+			resizePatch(p, w.trainerIn(p, elastic.Worker), elastic.Resources{CPU: 1}, elastic.Resources{CPU: 2, Memory: 1})
 		}
 	})
 }

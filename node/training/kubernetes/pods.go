@@ -101,18 +101,13 @@ func (w *workload) events(pods []*unstructured.Unstructured, d elastic.Decision,
 // troubles are what happened to one pod.
 func (w *workload) troubles(pod *unstructured.Unstructured, role elastic.Role, now time.Time) (out []elastic.Event) {
 	event := elastic.Event{Job: w.job.ID, Role: role, Pod: pod.GetName()}
-	containers, _, _ := unstructured.NestedSlice(pod.Object, "spec", "containers")
-	limits := map[string]float64{}
-	for _, c := range containers {
-		if m, ok := c.(map[string]any); ok {
-			name, _ := m["name"].(string)
-			limits[name] = containerResources(c).Memory
-		}
-	}
+	trainer := w.trainerIn(pod, role)
 	statuses, _, _ := unstructured.NestedSlice(pod.Object, "status", "containerStatuses")
 	for _, s := range statuses {
 		status, _ := s.(map[string]any)
-		name, _ := status["name"].(string)
+		if status["name"] != trainer["name"] {
+			continue // more memory for the trainer would not help a sidecar
+		}
 		for _, state := range []string{"lastState", "state"} {
 			ended, _, _ := unstructured.NestedMap(status, state, "terminated")
 			if ended["reason"] != "OOMKilled" {
@@ -120,7 +115,7 @@ func (w *workload) troubles(pod *unstructured.Unstructured, role elastic.Role, n
 			}
 			at, _ := ended["finishedAt"].(string)
 			e := event
-			e.Kind, e.Time, e.Memory = elastic.OutOfMemory, timeOf(at, pod, now), limits[name]
+			e.Kind, e.Time, e.Memory = elastic.OutOfMemory, timeOf(at, pod, now), containerResources(trainer).Memory
 			if granted := containerResources(status).Memory; differs(e.Memory, granted) {
 				e.Memory = granted // a resize has not taken effect
 			} else if resizedAt(pod).After(e.Time) {

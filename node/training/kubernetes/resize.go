@@ -50,7 +50,8 @@ func (c *Controller) resize(ctx context.Context, w *workload, d elastic.Decision
 		if asked.Memory == want.Memory {
 			asked.Memory = cmp.Or(before.Memory, asked.Memory)
 		}
-		if why := c.resizePod(ctx, d, pod, resizePatch(pod, asked, want)); why != "" && reason == "" {
+		trainer := w.trainerIn(pod, role)
+		if why := c.resizePod(ctx, d, pod, trainer, resizePatch(pod, trainer, asked, want)); why != "" && reason == "" {
 			reason = fmt.Sprintf("pod %s is not resized yet: %s", pod.GetName(), why)
 		}
 	}
@@ -59,17 +60,17 @@ func (c *Controller) resize(ctx context.Context, w *workload, d elastic.Decision
 
 // resizePod applies a patch at most once per decision, so that it never fights another writer.
 // It returns why the resize has not taken effect, or "".
-func (c *Controller) resizePod(ctx context.Context, d elastic.Decision, pod *unstructured.Unstructured, patch map[string]any) string {
+func (c *Controller) resizePod(ctx context.Context, d elastic.Decision, pod *unstructured.Unstructured, trainer, patch map[string]any) string {
 	uid := string(pod.GetUID())
 	last, known := c.resized[uid]
 	switch {
 	case !known && !resizedAt(pod).Before(d.Time.Truncate(time.Second)): // before a restart, or by another writer
 		c.resized[uid] = resizeAttempt{decision: d.Number}
-		return resizeStatus(pod)
+		return resizeStatus(pod, trainer)
 	case known && last.version == pod.GetResourceVersion(): // the watch has not delivered the change yet
 		return awaitingKubelet
 	case patch == nil, last.decision == d.Number && last.err == nil:
-		return resizeStatus(pod)
+		return resizeStatus(pod, trainer)
 	case last.decision == d.Number && time.Now().Before(last.retry):
 		return last.err.Error()
 	}
@@ -88,16 +89,17 @@ func (c *Controller) resizePod(ctx context.Context, d elastic.Decision, pod *uns
 		return err.Error()
 	}
 	c.resized[uid] = resizeAttempt{decision: d.Number, version: pod.GetResourceVersion()}
-	size := containerResources(firstContainer(patched.Object))
+	name, _ := trainer["name"].(string)
+	size := containerResources(containerNamed(patched.Object, name))
 	c.Logger.InfoContext(ctx, "requested a resize", "job", d.Job, "pod", pod.GetName(), "cpu", size.CPU, "memory", size.Memory)
 	return awaitingKubelet
 }
 
 const awaitingKubelet = "waiting for the kubelet"
 
-// resizeStatus returns why a pod's first container lacks the resources in its spec, or "". The
+// resizeStatus returns why a pod's training container lacks the resources in its spec, or "". The
 // spec is only a request; the status holds what the kubelet has granted.
-func resizeStatus(pod *unstructured.Unstructured) string {
+func resizeStatus(pod *unstructured.Unstructured, trainer map[string]any) string {
 	for _, name := range []string{"PodResizePending", "PodResizeInProgress"} {
 		if _, c := condition(pod, name); c["status"] == "True" {
 			reason, _ := c["reason"].(string)
@@ -105,11 +107,10 @@ func resizeStatus(pod *unstructured.Unstructured) string {
 			return strings.TrimSuffix(cmp.Or(reason, name)+": "+message, ": ")
 		}
 	}
-	first := firstContainer(pod.Object)
-	spec := containerResources(first)
+	spec := containerResources(trainer)
 	statuses, _, _ := unstructured.NestedSlice(pod.Object, "status", "containerStatuses")
 	for _, s := range statuses {
-		if status, _ := s.(map[string]any); status["name"] == first["name"] {
+		if status, _ := s.(map[string]any); status["name"] == trainer["name"] {
 			if granted := containerResources(status); differs(spec.CPU, granted.CPU) || differs(spec.Memory, granted.Memory) {
 				return awaitingKubelet
 			}
@@ -123,16 +124,6 @@ func differs(value, reference float64) bool {
 	return reference > 0 && math.Abs(value-reference) > .001*reference
 }
 
-// firstContainer returns the first container of a pod or pod template, or nil.
-func firstContainer(pod map[string]any) map[string]any {
-	containers, _, _ := unstructured.NestedSlice(pod, "spec", "containers")
-	if len(containers) == 0 {
-		return nil
-	}
-	first, _ := containers[0].(map[string]any)
-	return first
-}
-
 // resizedAt is when a pod was last resized in place, by the cluster's book of who changed
 // what; the zero time is never.
 func resizedAt(pod *unstructured.Unstructured) (last time.Time) {
@@ -144,12 +135,11 @@ func resizedAt(pod *unstructured.Unstructured) (last time.Time) {
 	return last
 }
 
-// resizePatch sets requests and limits that a pod's first container has, of what the plan
+// resizePatch sets requests and limits that a pod's training container has, of what the plan
 // changes; nil where it has them already. A request keeps its share of its limit, as a pod
 // may not change its class of service.
-func resizePatch(pod *unstructured.Unstructured, asked, want elastic.Resources) map[string]any {
-	first := firstContainer(pod.Object)
-	has := containerResources(first)
+func resizePatch(pod *unstructured.Unstructured, trainer map[string]any, asked, want elastic.Resources) map[string]any {
+	has := containerResources(trainer)
 	requests, limits := map[string]any{}, map[string]any{}
 	for _, r := range []struct {
 		name             string
@@ -164,7 +154,7 @@ func resizePatch(pod *unstructured.Unstructured, asked, want elastic.Resources) 
 		if !differs(r.asked, r.want) || !differs(r.has, r.want) {
 			continue
 		}
-		request, limit := amount(first, "requests", r.name), amount(first, "limits", r.name)
+		request, limit := amount(trainer, "requests", r.name), amount(trainer, "limits", r.name)
 		if limit > 0 {
 			limits[r.name] = r.text(r.want)
 		}
@@ -187,12 +177,11 @@ func resizePatch(pod *unstructured.Unstructured, asked, want elastic.Resources) 
 	}
 	return map[string]any{
 		"metadata": map[string]any{"resourceVersion": pod.GetResourceVersion()},
-		"spec":     map[string]any{"containers": []any{map[string]any{"name": first["name"], "resources": resources}}},
+		"spec":     map[string]any{"containers": []any{map[string]any{"name": trainer["name"], "resources": resources}}},
 	}
 }
 
-// containerResources is what the first container of a pod may use, else what it asks for:
-// the one that trains. 0 is unknown.
+// containerResources is what a container may use, else what it asks for. 0 is unknown.
 func containerResources(container any) elastic.Resources {
 	c, _ := container.(map[string]any)
 	get := func(name string) float64 {

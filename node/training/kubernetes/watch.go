@@ -30,6 +30,8 @@ const (
 	maxObjects = 50_000
 )
 
+var errListExpired = errors.New("the list has expired")
+
 var errTooMany = fmt.Errorf("more than %d objects; select one namespace with --namespace", maxObjects)
 
 // mirror caches all objects of one resource. It is the store of a client-go reflector, and
@@ -81,6 +83,10 @@ func (m *mirror) source() cache.ListerWatcher {
 	return cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			page, err := m.client.List(ctx, metav1.ListOptions{Limit: pageSize, Continue: o.Continue})
+			if apierrors.IsResourceExpired(err) {
+				// After that error, client-go asks for all objects at once, and would take the first page for them.
+				return nil, errListExpired
+			}
 			if err == nil {
 				if listed += len(page.Items); listed > m.limit {
 					err = errTooMany

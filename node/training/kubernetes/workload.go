@@ -21,7 +21,8 @@ const (
 	Annotation = "karasu.dev/elastic"
 	// AdviceAnnotation holds the [Advice] on Deployments and StatefulSets.
 	AdviceAnnotation = "karasu.dev/elastic-advice"
-	// AdviceCondition is the type of the condition that says the same of custom objects.
+	// AdviceCondition is the type of the condition that says the same of custom objects, and the reason of a
+	// TrainJob's Event.
 	AdviceCondition = "KarasuAdvice"
 
 	// jobLetters are those that a job's name may have, maxJob how many.
