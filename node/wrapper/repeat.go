@@ -84,6 +84,7 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 		canTakeOwnSize := a.retreat() == toOwnSize && back < toOwnSize && !wasMissed(a.report.GetRun().GetBaseline())
 		mayRunAgain := lackedMachines || mayRerun && failed
 		hasLostInput := mayRunAgain && !restoreInput()
+		needsRerun := mayRerun && failed && (!a.report.GetOnBaseline() || a.failedProbation)
 		switch {
 		// A quota concerns the size, so the baseline comes before another machine type.
 		case end.wasRefused() && canTakeBaseline:
@@ -97,7 +98,10 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 		case lackedMachines && canTakeBaseline && a.isTuned(), end.wasRefused() && canTakeOwnSize:
 			back = a.retreat()
 			j.Note("the job cannot start on that size; running it again")
-		case mayRerun && failed && (!a.report.GetOnBaseline() || a.failedProbation):
+		case needsRerun && hasLostInput && !end.wasRefused():
+			j.Note("the job is not repeated, because its standard input is a pipe that it may have read; redirect that from a file")
+			return end
+		case needsRerun:
 			mayRerun = false
 			j.Note("the job failed with exit code %d; running it again", end.code)
 		default:

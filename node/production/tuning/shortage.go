@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -77,7 +76,7 @@ func (l *ledger) recordShortage(e *karasuv1.TunedRun, r *karasuv1.FinishRunReque
 func (l *ledger) avoidShortage(ctx context.Context, r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) error {
 	wanted := answer.GetConfiguration()
 	isStated := !l.state.GetBaselineFromSearch() && proto.Equal(wanted, l.status.GetBaseline())
-	isUsers := isStated || answer.GetState() == string(search.TuningPinned) || r.GetObserveOnly()
+	isUsers := isStated || proto.Equal(wanted, l.status.GetPin()) || r.GetObserveOnly()
 	if isUsers || !hasTypeAmong(wanted, r.GetUnavailableMachineTypes()) {
 		return nil
 	}
