@@ -88,7 +88,7 @@ func testUpgradeRecipe(t *testing.T, _ release, o *organisation) {
 		}
 	}
 
-	before, after, found := strings.Cut(sectionOf(t, upgradeGuide, "Steps"), "replace the binary")
+	before, after, found := strings.Cut(sectionOf(t, upgradeGuide, "Steps"), "replace every binary")
 	if !found {
 		t.Fatal("no step replaces the binary")
 	}
