@@ -45,6 +45,10 @@ func TestLegacyCodePagesAreRefusedWhereTheyAreUsed(t *testing.T) {
 		{name: "row of units", codePage: charmap.Windows1252, table: "nodes,runtime\n,µs\n2,8000000\n"},
 		{name: "series that differ in an accent", codePage: charmap.Windows1252, options: runtable.Options{Guess: true},
 			table: "mesh,p,time_sec\nflügel,1,800\nflügel,2,410\nflügel,4,215\nflögel,1,1560\nflögel,2,810\nflögel,4,435\n"},
+		{name: "times beside other times", codePage: charmap.Windows1252, options: runtable.Options{Guess: true},
+			table: "p;wall_s;setup_s\n1;12\u00a0600;30\n2;6\u00a0400;20\n4;3\u00a0300;12\n8;1\u00a0700;9\n"},
+		{name: "units in the cells", codePage: charmap.Windows1252, options: runtable.Options{Guess: true},
+			table: "threads,elapsed,init_time\n1,8000 µs,30 ms\n2,4100 µs,20 ms\n4,2200 µs,12 ms\n8,1300 µs,9 ms\n"},
 		{name: "condition", codePage: charmap.Windows1252, table: "nodes,runtime_s,state\n2,900,überschritten\n", options: runtable.Options{Mapping: mapping(t, byState)}},
 		{name: "JSON", codePage: charmap.Windows1252, table: `{"job":"Umsätze","nodes":2,"runtime_s":900}`},
 	} {

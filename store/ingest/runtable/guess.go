@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
@@ -113,6 +115,11 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		models = new(columnOf(header, records, named.raw[name]))
 	}
 	columns := t.openColumns(named, header, records)
+	if !named.isStated("runtime_s") || !named.isStated("nodes") {
+		if err := checkCandidates(columns); err != nil {
+			return nil, err
+		}
+	}
 	if err := t.guessTime(named, header, columns, records); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
@@ -169,6 +176,20 @@ func (t *Table) openColumns(p *plan, header []string, records [][]string) (colum
 		}
 	}
 	return columns
+}
+
+// checkCandidates refuses a table in which a column that may be the size or the time has a number that is not UTF-8,
+// such as "80 µs" in a legacy code page. The guess would take it for text, and choose another column.
+func checkCandidates(columns []guess.Column) error {
+	for _, c := range columns {
+		for _, cell := range c.Cells {
+			beginsWithDigit := strings.IndexFunc(cell, unicode.IsDigit) == 0
+			if err := delimited.CheckCell(cell); beginsWithDigit && err != nil {
+				return fmt.Errorf("%w: a value of column %q %w", ErrHeader, model.Clip(c.Name), err)
+			}
+		}
+	}
+	return nil
 }
 
 // reads reports whether a position provides one of some documented columns.
