@@ -79,6 +79,8 @@ type Run struct {
 	Timing Timing
 	// LackedMemory is true if the run's source states that as the cause of its failure. It is private, and no part of the ID.
 	LackedMemory bool
+	// TimeLimitSeconds is the limit that the run had in Slurm; 0 is none or unknown. It is private, and no part of the ID.
+	TimeLimitSeconds float64
 	// GPUModel is the model of GPU that the run's source names beside its machine type, or "". Several models at once
 	// are joined by "+", as in a100+v100. It is private, and no part of the ID.
 	GPUModel string
@@ -120,6 +122,11 @@ func (r Run) Validate() error {
 	unknown := r.Outcome == Failed && r.RuntimeSeconds == 0
 	if !unknown {
 		if err := ValidateSeconds("runtime", r.RuntimeSeconds); err != nil {
+			return err
+		}
+	}
+	if r.TimeLimitSeconds != 0 {
+		if err := ValidateSeconds("time limit", r.TimeLimitSeconds); err != nil {
 			return err
 		}
 	}

@@ -35,6 +35,9 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Timing:          karasuv1.Timing(r.Timing),
 		LackedMemory:    r.LackedMemory,
 	}
+	if r.TimeLimitSeconds > 0 {
+		m.TimeLimitSeconds = new(r.TimeLimitSeconds)
+	}
 	if r.GPUModel != "" {
 		m.GpuModel = new(r.GPUModel)
 	}
@@ -83,7 +86,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
-		GPUModel: m.GetGpuModel(),
+		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(),
 	}
 	if size := m.GetSizeWithoutGpus(); size != nil {
 		r.SizeWithoutGPUs = model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}

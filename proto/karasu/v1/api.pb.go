@@ -384,6 +384,8 @@ type Run struct {
 	Ignored string `protobuf:"bytes,14,opt,name=ignored,proto3" json:"ignored,omitempty"`
 	// The run's source states that it failed for a lack of memory. This is never published.
 	LackedMemory bool `protobuf:"varint,15,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
+	// The time limit that the run had in Slurm, if its source states one. This is never published.
+	TimeLimitSeconds *float64 `protobuf:"fixed64,210,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3,oneof" json:"time_limit_seconds,omitempty"`
 	// The versions of its workload that began after the run, as the JSON that an export writes. The daemon sets it in lists of runs.
 	LaterVersions *string `protobuf:"bytes,80,opt,name=later_versions,json=laterVersions,proto3,oneof" json:"later_versions,omitempty"`
 	// The run's job or topic is retracted. The daemon sets it in lists of runs.
@@ -536,6 +538,13 @@ func (x *Run) GetLackedMemory() bool {
 		return x.LackedMemory
 	}
 	return false
+}
+
+func (x *Run) GetTimeLimitSeconds() float64 {
+	if x != nil && x.TimeLimitSeconds != nil {
+		return *x.TimeLimitSeconds
+	}
+	return 0
 }
 
 func (x *Run) GetLaterVersions() string {
@@ -6058,7 +6067,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xdf\x06\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xaa\a\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6078,11 +6087,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05doubt\x18\f \x01(\tR\x05doubt\x12)\n" +
 	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12\x18\n" +
 	"\aignored\x18\x0e \x01(\tR\aignored\x12#\n" +
-	"\rlacked_memory\x18\x0f \x01(\bR\flackedMemory\x12*\n" +
-	"\x0elater_versions\x18P \x01(\tH\x00R\rlaterVersions\x88\x01\x01\x12!\n" +
-	"\tretracted\x18Q \x01(\bH\x01R\tretracted\x88\x01\x01\x12!\n" +
-	"\tgpu_model\x18\xb4\x01 \x01(\tH\x02R\bgpuModel\x88\x01\x01\x12J\n" +
-	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x03R\x0fsizeWithoutGpus\x88\x01\x01B\x11\n" +
+	"\rlacked_memory\x18\x0f \x01(\bR\flackedMemory\x122\n" +
+	"\x12time_limit_seconds\x18\xd2\x01 \x01(\x01H\x00R\x10timeLimitSeconds\x88\x01\x01\x12*\n" +
+	"\x0elater_versions\x18P \x01(\tH\x01R\rlaterVersions\x88\x01\x01\x12!\n" +
+	"\tretracted\x18Q \x01(\bH\x02R\tretracted\x88\x01\x01\x12!\n" +
+	"\tgpu_model\x18\xb4\x01 \x01(\tH\x03R\bgpuModel\x88\x01\x01\x12J\n" +
+	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x04R\x0fsizeWithoutGpus\x88\x01\x01B\x15\n" +
+	"\x13_time_limit_secondsB\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
 	"_retractedB\f\n" +

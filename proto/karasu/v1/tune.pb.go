@@ -276,8 +276,11 @@ type BeginRunRequest struct {
 	// The baseline counts as stated only because the job's script asks for other resources than in its search. A job that has
 	// followed its search does so again once that is no longer so.
 	ScriptHasDeparted bool `protobuf:"varint,161,opt,name=script_has_departed,json=scriptHasDeparted,proto3" json:"script_has_departed,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Nothing would repeat the run if it failed, as for a task without retries. The job makes no trial, but keeps a pin or a size
+	// that has worked. Each request replaces the last.
+	CannotRepeat  bool `protobuf:"varint,210,opt,name=cannot_repeat,json=cannotRepeat,proto3" json:"cannot_repeat,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BeginRunRequest) Reset() {
@@ -548,6 +551,13 @@ func (x *BeginRunRequest) GetScriptHasDeparted() bool {
 	return false
 }
 
+func (x *BeginRunRequest) GetCannotRepeat() bool {
+	if x != nil {
+		return x.CannotRepeat
+	}
+	return false
+}
+
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
 type PossibleSizes struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -638,8 +648,10 @@ type BeginRunResponse struct {
 	// The baseline is the result of the job's search, not a size that the job has by itself. The client
 	// must apply it like any other configuration.
 	BaselineFromSearch bool `protobuf:"varint,92,opt,name=baseline_from_search,json=baselineFromSearch,proto3" json:"baseline_from_search,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The forecast runtime on the configuration, divided by that on the size that the job has by itself. Absent unless it is above 1.
+	Slowdown      *float64 `protobuf:"fixed64,210,opt,name=slowdown,proto3,oneof" json:"slowdown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BeginRunResponse) Reset() {
@@ -761,6 +773,13 @@ func (x *BeginRunResponse) GetBaselineFromSearch() bool {
 		return x.BaselineFromSearch
 	}
 	return false
+}
+
+func (x *BeginRunResponse) GetSlowdown() float64 {
+	if x != nil && x.Slowdown != nil {
+		return *x.Slowdown
+	}
+	return 0
 }
 
 type FinishRunRequest struct {
@@ -2431,7 +2450,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xa8\v\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xce\v\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2472,14 +2491,15 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\tgpu_nodes\x18\x8c\x01 \x03(\tR\bgpuNodes\x12;\n" +
 	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12/\n" +
-	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDepartedB\x0e\n" +
+	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDeparted\x12$\n" +
+	"\rcannot_repeat\x18\xd2\x01 \x01(\bR\fcannotRepeatB\x0e\n" +
 	"\f_tune_memoryB\x1c\n" +
 	"\x1a_slurm_without_placeholder\"\x83\x01\n" +
 	"\rPossibleSizes\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1d\n" +
 	"\n" +
 	"scale_outs\x18\x02 \x03(\rR\tscaleOuts\x120\n" +
-	"\x14scale_outs_if_billed\x18\xa0\x01 \x03(\rR\x11scaleOutsIfBilled\"\xa7\x05\n" +
+	"\x14scale_outs_if_billed\x18\xa0\x01 \x03(\rR\x11scaleOutsIfBilled\"\xd6\x05\n" +
 	"\x10BeginRunResponse\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -2495,10 +2515,12 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x127\n" +
 	"\n" +
 	"first_size\x18[ \x01(\v2\x18.karasu.v1.ConfigurationR\tfirstSize\x120\n" +
-	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x1a9\n" +
+	"\x14baseline_from_search\x18\\ \x01(\bR\x12baselineFromSearch\x12 \n" +
+	"\bslowdown\x18\xd2\x01 \x01(\x01H\x00R\bslowdown\x88\x01\x01\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8b\b\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\v\n" +
+	"\t_slowdown\"\x8b\b\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2836,6 +2858,7 @@ func file_karasu_v1_tune_proto_init() {
 	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_production_proto_init()
 	file_karasu_v1_tune_proto_msgTypes[0].OneofWrappers = []any{}
+	file_karasu_v1_tune_proto_msgTypes[2].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[3].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[9].OneofWrappers = []any{}
 	file_karasu_v1_tune_proto_msgTypes[13].OneofWrappers = []any{}

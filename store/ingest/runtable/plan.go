@@ -60,6 +60,7 @@ func Columns() []Column {
 		Column{"job_later_versions", false, "the versions of the job that began after the run, as karasu export writes them"},
 		Column{"job_retracted", false, "true if the job must not be published"},
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
+		Column{timeLimitColumn, false, "the time limit that the run had in Slurm, in seconds"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
 		Column{"run_size_without_gpus", false, "the size in nodes or cores, such as 64xcore, of a run that counts GPUs and has no machine type"},
@@ -295,7 +296,8 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping, exclud
 		if len(uses) == 0 && documented(name) && !slices.Contains(excluded, name) {
 			uses = []string{name}
 		}
-		if len(uses) == 0 && !argument && !asked[name] && name != "" && !slices.Contains(m.Ignored, name) {
+		isLimit := name == sacctLimitKey && isSacctHeader(names)
+		if len(uses) == 0 && !argument && !isLimit && !asked[name] && name != "" && !slices.Contains(m.Ignored, name) {
 			p.ignored = append(p.ignored, name)
 		}
 		for _, ours := range uses {

@@ -161,6 +161,9 @@ func (p *plan) provenance(record []string, r *model.Run) (err error) {
 			return field("run_size_without_gpus", err)
 		}
 	}
+	if r.TimeLimitSeconds, err = p.timeLimit(record); err != nil {
+		return field(timeLimitColumn, err)
+	}
 	if s := p.get(record, "held_share"); !units.IsNull(s) {
 		if r.HeldShare, err = p.share(s, "held_share"); err != nil {
 			return err
