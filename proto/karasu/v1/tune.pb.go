@@ -278,7 +278,11 @@ type BeginRunRequest struct {
 	ScriptHasDeparted bool `protobuf:"varint,161,opt,name=script_has_departed,json=scriptHasDeparted,proto3" json:"script_has_departed,omitempty"`
 	// Nothing would repeat the run if it failed, as for a task without retries. The job makes no trial, but keeps a pin or a size
 	// that has worked. Each request replaces the last.
-	CannotRepeat  bool `protobuf:"varint,210,opt,name=cannot_repeat,json=cannotRepeat,proto3" json:"cannot_repeat,omitempty"`
+	CannotRepeat bool `protobuf:"varint,210,opt,name=cannot_repeat,json=cannotRepeat,proto3" json:"cannot_repeat,omitempty"`
+	// This run alone gets the size that the job has without Karasu, even if the baseline is the result of its search.
+	OnOwnSize bool `protobuf:"varint,211,opt,name=on_own_size,json=onOwnSize,proto3" json:"on_own_size,omitempty"`
+	// The job of AWS Glue that the run starts. Its log cannot name the run, so this and its start identify it.
+	GlueJob       string `protobuf:"bytes,212,opt,name=glue_job,json=glueJob,proto3" json:"glue_job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -556,6 +560,20 @@ func (x *BeginRunRequest) GetCannotRepeat() bool {
 		return x.CannotRepeat
 	}
 	return false
+}
+
+func (x *BeginRunRequest) GetOnOwnSize() bool {
+	if x != nil {
+		return x.OnOwnSize
+	}
+	return false
+}
+
+func (x *BeginRunRequest) GetGlueJob() string {
+	if x != nil {
+		return x.GlueJob
+	}
+	return ""
 }
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
@@ -2450,7 +2468,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xce\v\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x8b\f\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2492,7 +2510,9 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12/\n" +
 	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDeparted\x12$\n" +
-	"\rcannot_repeat\x18\xd2\x01 \x01(\bR\fcannotRepeatB\x0e\n" +
+	"\rcannot_repeat\x18\xd2\x01 \x01(\bR\fcannotRepeat\x12\x1f\n" +
+	"\von_own_size\x18\xd3\x01 \x01(\bR\tonOwnSize\x12\x1a\n" +
+	"\bglue_job\x18\xd4\x01 \x01(\tR\aglueJobB\x0e\n" +
 	"\f_tune_memoryB\x1c\n" +
 	"\x1a_slurm_without_placeholder\"\x83\x01\n" +
 	"\rPossibleSizes\x12!\n" +
