@@ -87,6 +87,8 @@ type Run struct {
 	// SizeWithoutGPUs is the size in nodes or cores, such as 64xcore, of a run that has no machine type yet and counts its
 	// GPUs. It is zero if the run's source has no such size. It is private, and no part of the ID.
 	SizeWithoutGPUs Configuration
+	// Allocation is what the run had, if its Configuration is derived from that.
+	Allocation Allocation
 }
 
 // HasSizeWithoutGPUs reports whether [Run.SizeWithoutGPUs] is known.
@@ -144,7 +146,7 @@ func (r Run) Validate() error {
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {
 		return invalid("held share", "must be between 0 and 1: %g", r.HeldShare)
 	}
-	return cmp.Or(r.Billing.Validate(), r.Metrics.Validate())
+	return cmp.Or(r.Allocation.Validate(), r.Billing.Validate(), r.Metrics.Validate())
 }
 
 // ValidateSeconds checks a finite time from [MinRuntime] to [MaxRuntime].
@@ -164,7 +166,7 @@ func ValidateSeconds(field string, s float64) error {
 
 // ID is the hash of everything that tells a run from another: 32 hex digits. The same
 // run imported twice, from whatever source, has the same ID. That of a run with an
-// origin is [OriginID]: it stays when the run is read again, or named anew.
+// origin is [OriginID]: it stays when the run is read again, or named anew. That of a row of a dump stays when its size or its labels change.
 func (r Run) ID() string {
 	if r.Origin != "" {
 		return OriginID(r.Origin)
@@ -172,6 +174,9 @@ func (r Run) ID() string {
 	start := int64(0)
 	if !r.Start.IsZero() {
 		start = r.Start.UnixMilli()
+	}
+	if r.Allocation.FromDump {
+		return r.idInDump(start)
 	}
 	b := fmt.Appendf(nil, "karasu-run\x00%s\x00%s\x00%.6g\x00%s\x00%d\x00%.0f",
 		r.Workload.Identity(), r.Configuration, r.RuntimeSeconds, r.Outcome, start, r.Workload.InputBytes)
@@ -184,9 +189,12 @@ func (r Run) ID() string {
 // OriginID is the ID of the run that an execution becomes.
 func OriginID(origin string) string { return shortHash([]byte("karasu-origin\x00" + origin)) }
 
+// idBytes is the length of an ID before it is written in hex digits.
+const idBytes = 16
+
 func shortHash(b []byte) string {
 	h := sha256.Sum256(b)
-	return hex.EncodeToString(h[:16])
+	return hex.EncodeToString(h[:idBytes])
 }
 
 // Metrics are utilisation shares in [0, 1] over a run; nil is not measured.

@@ -34,6 +34,7 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Doubt:           r.Doubt,
 		Timing:          karasuv1.Timing(r.Timing),
 		LackedMemory:    r.LackedMemory,
+		Allocation:      fromAllocation(r.Allocation),
 	}
 	if r.TimeLimitSeconds > 0 {
 		m.TimeLimitSeconds = new(r.TimeLimitSeconds)
@@ -86,7 +87,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
-		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(),
+		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: toAllocation(m.GetAllocation()),
 	}
 	if size := m.GetSizeWithoutGpus(); size != nil {
 		r.SizeWithoutGPUs = model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}

@@ -145,6 +145,62 @@ func (Timing) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_api_proto_rawDescGZIP(), []int{1}
 }
 
+// StepEnding is what a dump shows of a job's steps.
+type StepEnding int32
+
+const (
+	StepEnding_STEP_ENDING_UNSPECIFIED StepEnding = 0
+	// A signal ended some step, which may have been the program or a monitor.
+	StepEnding_STEP_ENDING_SIGNALLED StepEnding = 1
+	// Every killed step was a monitor or a server.
+	StepEnding_STEP_ENDING_EXCUSED StepEnding = 2
+	// The run has its outcome from a step.
+	StepEnding_STEP_ENDING_FAILED StepEnding = 3
+)
+
+// Enum value maps for StepEnding.
+var (
+	StepEnding_name = map[int32]string{
+		0: "STEP_ENDING_UNSPECIFIED",
+		1: "STEP_ENDING_SIGNALLED",
+		2: "STEP_ENDING_EXCUSED",
+		3: "STEP_ENDING_FAILED",
+	}
+	StepEnding_value = map[string]int32{
+		"STEP_ENDING_UNSPECIFIED": 0,
+		"STEP_ENDING_SIGNALLED":   1,
+		"STEP_ENDING_EXCUSED":     2,
+		"STEP_ENDING_FAILED":      3,
+	}
+)
+
+func (x StepEnding) Enum() *StepEnding {
+	p := new(StepEnding)
+	*p = x
+	return p
+}
+
+func (x StepEnding) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StepEnding) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_api_proto_enumTypes[2].Descriptor()
+}
+
+func (StepEnding) Type() protoreflect.EnumType {
+	return &file_karasu_v1_api_proto_enumTypes[2]
+}
+
+func (x StepEnding) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StepEnding.Descriptor instead.
+func (StepEnding) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{2}
+}
+
 // CloseCallKind says what a CloseCall compares.
 type CloseCallKind int32
 
@@ -190,11 +246,11 @@ func (x CloseCallKind) String() string {
 }
 
 func (CloseCallKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_karasu_v1_api_proto_enumTypes[2].Descriptor()
+	return file_karasu_v1_api_proto_enumTypes[3].Descriptor()
 }
 
 func (CloseCallKind) Type() protoreflect.EnumType {
-	return &file_karasu_v1_api_proto_enumTypes[2]
+	return &file_karasu_v1_api_proto_enumTypes[3]
 }
 
 func (x CloseCallKind) Number() protoreflect.EnumNumber {
@@ -203,7 +259,7 @@ func (x CloseCallKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CloseCallKind.Descriptor instead.
 func (CloseCallKind) EnumDescriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{3}
 }
 
 type Workload struct {
@@ -394,8 +450,10 @@ type Run struct {
 	GpuModel *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
 	// The size in nodes or cores of a run that has no machine type yet and counts its GPUs. This is never published.
 	SizeWithoutGpus *Configuration `protobuf:"bytes,181,opt,name=size_without_gpus,json=sizeWithoutGpus,proto3,oneof" json:"size_without_gpus,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What the run had, from which the daemon derives its configuration. Absent if its source states a size. This is never published.
+	Allocation    *RunAllocation `protobuf:"bytes,182,opt,name=allocation,proto3" json:"allocation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -575,6 +633,206 @@ func (x *Run) GetSizeWithoutGpus() *Configuration {
 	return nil
 }
 
+func (x *Run) GetAllocation() *RunAllocation {
+	if x != nil {
+		return x.Allocation
+	}
+	return nil
+}
+
+// RunAllocation is what a run had on all of its nodes.
+type RunAllocation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0 is unknown, but one of the two is known.
+	Nodes uint32 `protobuf:"varint,1,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	Cpus  uint32 `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	// Known only with lists_gpus.
+	Gpus      uint32 `protobuf:"varint,3,opt,name=gpus,proto3" json:"gpus,omitempty"`
+	ListsGpus bool   `protobuf:"varint,4,opt,name=lists_gpus,json=listsGpus,proto3" json:"lists_gpus,omitempty"`
+	// Slurm's name for the GPUs. Several are joined by "+".
+	GpuType string `protobuf:"bytes,5,opt,name=gpu_type,json=gpuType,proto3" json:"gpu_type,omitempty"`
+	// The unit in which the user has asked to count: empty, node, or a part of a node such as 1cpu or 8cpu-1gpu.
+	Unit string `protobuf:"bytes,6,opt,name=unit,proto3" json:"unit,omitempty"`
+	// The run is a row of Slurm's accounting. The fields below are set only then.
+	FromDump bool       `protobuf:"varint,7,opt,name=from_dump,json=fromDump,proto3" json:"from_dump,omitempty"`
+	JobId    string     `protobuf:"bytes,8,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	Steps    StepEnding `protobuf:"varint,9,opt,name=steps,proto3,enum=karasu.v1.StepEnding" json:"steps,omitempty"`
+	// The ID that the run had before it got its allocation. Only the daemon sets it.
+	RunId         string `protobuf:"bytes,10,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunAllocation) Reset() {
+	*x = RunAllocation{}
+	mi := &file_karasu_v1_api_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunAllocation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunAllocation) ProtoMessage() {}
+
+func (x *RunAllocation) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunAllocation.ProtoReflect.Descriptor instead.
+func (*RunAllocation) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RunAllocation) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
+}
+
+func (x *RunAllocation) GetCpus() uint32 {
+	if x != nil {
+		return x.Cpus
+	}
+	return 0
+}
+
+func (x *RunAllocation) GetGpus() uint32 {
+	if x != nil {
+		return x.Gpus
+	}
+	return 0
+}
+
+func (x *RunAllocation) GetListsGpus() bool {
+	if x != nil {
+		return x.ListsGpus
+	}
+	return false
+}
+
+func (x *RunAllocation) GetGpuType() string {
+	if x != nil {
+		return x.GpuType
+	}
+	return ""
+}
+
+func (x *RunAllocation) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
+}
+
+func (x *RunAllocation) GetFromDump() bool {
+	if x != nil {
+		return x.FromDump
+	}
+	return false
+}
+
+func (x *RunAllocation) GetJobId() string {
+	if x != nil {
+		return x.JobId
+	}
+	return ""
+}
+
+func (x *RunAllocation) GetSteps() StepEnding {
+	if x != nil {
+		return x.Steps
+	}
+	return StepEnding_STEP_ENDING_UNSPECIFIED
+}
+
+func (x *RunAllocation) GetRunId() string {
+	if x != nil {
+		return x.RunId
+	}
+	return ""
+}
+
+// InterruptedAttempt is a row of a dump that is no run, because Slurm requeued, preempted or resized its job.
+type InterruptedAttempt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	JobId string                 `protobuf:"bytes,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// 0 is unknown.
+	StartUnixMillis float64 `protobuf:"fixed64,3,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
+	RuntimeSeconds  float64 `protobuf:"fixed64,4,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *InterruptedAttempt) Reset() {
+	*x = InterruptedAttempt{}
+	mi := &file_karasu_v1_api_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InterruptedAttempt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InterruptedAttempt) ProtoMessage() {}
+
+func (x *InterruptedAttempt) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InterruptedAttempt.ProtoReflect.Descriptor instead.
+func (*InterruptedAttempt) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *InterruptedAttempt) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *InterruptedAttempt) GetJobId() string {
+	if x != nil {
+		return x.JobId
+	}
+	return ""
+}
+
+func (x *InterruptedAttempt) GetStartUnixMillis() float64 {
+	if x != nil {
+		return x.StartUnixMillis
+	}
+	return 0
+}
+
+func (x *InterruptedAttempt) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
 type RunBilling struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -602,7 +860,7 @@ type RunBilling struct {
 
 func (x *RunBilling) Reset() {
 	*x = RunBilling{}
-	mi := &file_karasu_v1_api_proto_msgTypes[3]
+	mi := &file_karasu_v1_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +872,7 @@ func (x *RunBilling) String() string {
 func (*RunBilling) ProtoMessage() {}
 
 func (x *RunBilling) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[3]
+	mi := &file_karasu_v1_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +885,7 @@ func (x *RunBilling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBilling.ProtoReflect.Descriptor instead.
 func (*RunBilling) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RunBilling) GetDriverType() string {
@@ -729,7 +987,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[4]
+	mi := &file_karasu_v1_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +999,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[4]
+	mi := &file_karasu_v1_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +1012,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{6}
 }
 
 type StatusResponse struct {
@@ -829,7 +1087,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[5]
+	mi := &file_karasu_v1_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +1099,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[5]
+	mi := &file_karasu_v1_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +1112,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StatusResponse) GetVersion() string {
@@ -1110,15 +1368,19 @@ func (x *StatusResponse) GetApiLevel() uint32 {
 }
 
 type ImportRunsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Runs          []*Run                 `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Runs  []*Run                 `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
+	// A row of a dump replaces what it contradicts in its stored run. That needs the scope admin, or a site's user.
+	Replace bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
+	// At most 2,000. The other attempts of their jobs are no measurements, whenever they are imported.
+	Interrupted   []*InterruptedAttempt `protobuf:"bytes,3,rep,name=interrupted,proto3" json:"interrupted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportRunsRequest) Reset() {
 	*x = ImportRunsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[6]
+	mi := &file_karasu_v1_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1392,7 @@ func (x *ImportRunsRequest) String() string {
 func (*ImportRunsRequest) ProtoMessage() {}
 
 func (x *ImportRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[6]
+	mi := &file_karasu_v1_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1405,7 @@ func (x *ImportRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRunsRequest.ProtoReflect.Descriptor instead.
 func (*ImportRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ImportRunsRequest) GetRuns() []*Run {
@@ -1153,18 +1415,37 @@ func (x *ImportRunsRequest) GetRuns() []*Run {
 	return nil
 }
 
+func (x *ImportRunsRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+func (x *ImportRunsRequest) GetInterrupted() []*InterruptedAttempt {
+	if x != nil {
+		return x.Interrupted
+	}
+	return nil
+}
+
 type ImportRunsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Imported uint32                 `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Stored before.
-	Unchanged     uint32 `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
+	Unchanged uint32 `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
+	// The stored runs that rows of a dump contradict or correct. A token that may only report gets none.
+	Corrections []*RunCorrection `protobuf:"bytes,3,rep,name=corrections,proto3" json:"corrections,omitempty"`
+	// The new runs that are only one attempt of their job, and the stored measurements that turn out to be.
+	Restarted     uint32 `protobuf:"varint,4,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	Demoted       uint32 `protobuf:"varint,5,opt,name=demoted,proto3" json:"demoted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportRunsResponse) Reset() {
 	*x = ImportRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[7]
+	mi := &file_karasu_v1_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1457,7 @@ func (x *ImportRunsResponse) String() string {
 func (*ImportRunsResponse) ProtoMessage() {}
 
 func (x *ImportRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[7]
+	mi := &file_karasu_v1_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1470,7 @@ func (x *ImportRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRunsResponse.ProtoReflect.Descriptor instead.
 func (*ImportRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ImportRunsResponse) GetImported() uint32 {
@@ -1204,6 +1485,89 @@ func (x *ImportRunsResponse) GetUnchanged() uint32 {
 		return x.Unchanged
 	}
 	return 0
+}
+
+func (x *ImportRunsResponse) GetCorrections() []*RunCorrection {
+	if x != nil {
+		return x.Corrections
+	}
+	return nil
+}
+
+func (x *ImportRunsResponse) GetRestarted() uint32 {
+	if x != nil {
+		return x.Restarted
+	}
+	return 0
+}
+
+func (x *ImportRunsResponse) GetDemoted() uint32 {
+	if x != nil {
+		return x.Demoted
+	}
+	return 0
+}
+
+// RunCorrection is a stored run of a dump, and the version that its row states.
+type RunCorrection struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Stored   *Run                   `protobuf:"bytes,1,opt,name=stored,proto3" json:"stored,omitempty"`
+	Imported *Run                   `protobuf:"bytes,2,opt,name=imported,proto3" json:"imported,omitempty"`
+	// The row's version is now stored. Otherwise that needs replace.
+	Replaced      bool `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunCorrection) Reset() {
+	*x = RunCorrection{}
+	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunCorrection) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunCorrection) ProtoMessage() {}
+
+func (x *RunCorrection) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunCorrection.ProtoReflect.Descriptor instead.
+func (*RunCorrection) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RunCorrection) GetStored() *Run {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *RunCorrection) GetImported() *Run {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
+}
+
+func (x *RunCorrection) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
 }
 
 type ListRunsRequest struct {
@@ -1226,7 +1590,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[8]
+	mi := &file_karasu_v1_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1602,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[8]
+	mi := &file_karasu_v1_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1615,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListRunsRequest) GetJob() string {
@@ -1311,7 +1675,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	mi := &file_karasu_v1_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1687,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	mi := &file_karasu_v1_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1700,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Run {
@@ -1380,7 +1744,7 @@ type DeleteRunsRequest struct {
 
 func (x *DeleteRunsRequest) Reset() {
 	*x = DeleteRunsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	mi := &file_karasu_v1_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1392,7 +1756,7 @@ func (x *DeleteRunsRequest) String() string {
 func (*DeleteRunsRequest) ProtoMessage() {}
 
 func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	mi := &file_karasu_v1_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1405,7 +1769,7 @@ func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeleteRunsRequest) GetIds() []string {
@@ -1433,7 +1797,7 @@ type DeleteRunsResponse struct {
 
 func (x *DeleteRunsResponse) Reset() {
 	*x = DeleteRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[11]
+	mi := &file_karasu_v1_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1809,7 @@ func (x *DeleteRunsResponse) String() string {
 func (*DeleteRunsResponse) ProtoMessage() {}
 
 func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[11]
+	mi := &file_karasu_v1_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1822,7 @@ func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteRunsResponse) GetDeleted() uint32 {
@@ -1520,7 +1884,7 @@ type SearchSettings struct {
 
 func (x *SearchSettings) Reset() {
 	*x = SearchSettings{}
-	mi := &file_karasu_v1_api_proto_msgTypes[12]
+	mi := &file_karasu_v1_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1896,7 @@ func (x *SearchSettings) String() string {
 func (*SearchSettings) ProtoMessage() {}
 
 func (x *SearchSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[12]
+	mi := &file_karasu_v1_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1909,7 @@ func (x *SearchSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchSettings.ProtoReflect.Descriptor instead.
 func (*SearchSettings) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{12}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SearchSettings) GetWorkload() *Workload {
@@ -1699,7 +2063,7 @@ type Prediction struct {
 
 func (x *Prediction) Reset() {
 	*x = Prediction{}
-	mi := &file_karasu_v1_api_proto_msgTypes[13]
+	mi := &file_karasu_v1_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +2075,7 @@ func (x *Prediction) String() string {
 func (*Prediction) ProtoMessage() {}
 
 func (x *Prediction) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[13]
+	mi := &file_karasu_v1_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +2088,7 @@ func (x *Prediction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prediction.ProtoReflect.Descriptor instead.
 func (*Prediction) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{13}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Prediction) GetConfiguration() *Configuration {
@@ -1851,7 +2215,7 @@ type Weight struct {
 
 func (x *Weight) Reset() {
 	*x = Weight{}
-	mi := &file_karasu_v1_api_proto_msgTypes[14]
+	mi := &file_karasu_v1_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +2227,7 @@ func (x *Weight) String() string {
 func (*Weight) ProtoMessage() {}
 
 func (x *Weight) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[14]
+	mi := &file_karasu_v1_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +2240,7 @@ func (x *Weight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Weight.ProtoReflect.Descriptor instead.
 func (*Weight) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Weight) GetOrigin() string {
@@ -1988,7 +2352,7 @@ type Suggestion struct {
 
 func (x *Suggestion) Reset() {
 	*x = Suggestion{}
-	mi := &file_karasu_v1_api_proto_msgTypes[15]
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2364,7 @@ func (x *Suggestion) String() string {
 func (*Suggestion) ProtoMessage() {}
 
 func (x *Suggestion) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[15]
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2377,7 @@ func (x *Suggestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suggestion.ProtoReflect.Descriptor instead.
 func (*Suggestion) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Suggestion) GetPrediction() *Prediction {
@@ -2197,7 +2561,7 @@ type SearchStep struct {
 
 func (x *SearchStep) Reset() {
 	*x = SearchStep{}
-	mi := &file_karasu_v1_api_proto_msgTypes[16]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2573,7 @@ func (x *SearchStep) String() string {
 func (*SearchStep) ProtoMessage() {}
 
 func (x *SearchStep) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[16]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2586,7 @@ func (x *SearchStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchStep.ProtoReflect.Descriptor instead.
 func (*SearchStep) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SearchStep) GetRun() *Run {
@@ -2393,7 +2757,7 @@ type SearchState struct {
 
 func (x *SearchState) Reset() {
 	*x = SearchState{}
-	mi := &file_karasu_v1_api_proto_msgTypes[17]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2769,7 @@ func (x *SearchState) String() string {
 func (*SearchState) ProtoMessage() {}
 
 func (x *SearchState) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[17]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2782,7 @@ func (x *SearchState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchState.ProtoReflect.Descriptor instead.
 func (*SearchState) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{17}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SearchState) GetSettings() *SearchSettings {
@@ -2646,7 +3010,7 @@ type CloseCall struct {
 
 func (x *CloseCall) Reset() {
 	*x = CloseCall{}
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2658,7 +3022,7 @@ func (x *CloseCall) String() string {
 func (*CloseCall) ProtoMessage() {}
 
 func (x *CloseCall) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2671,7 +3035,7 @@ func (x *CloseCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCall.ProtoReflect.Descriptor instead.
 func (*CloseCall) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CloseCall) GetKind() CloseCallKind {
@@ -2754,7 +3118,7 @@ type WarmStart struct {
 
 func (x *WarmStart) Reset() {
 	*x = WarmStart{}
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +3130,7 @@ func (x *WarmStart) String() string {
 func (*WarmStart) ProtoMessage() {}
 
 func (x *WarmStart) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +3143,7 @@ func (x *WarmStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmStart.ProtoReflect.Descriptor instead.
 func (*WarmStart) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WarmStart) GetFirst() *Configuration {
@@ -2869,7 +3233,7 @@ type TrialSpending struct {
 
 func (x *TrialSpending) Reset() {
 	*x = TrialSpending{}
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +3245,7 @@ func (x *TrialSpending) String() string {
 func (*TrialSpending) ProtoMessage() {}
 
 func (x *TrialSpending) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +3258,7 @@ func (x *TrialSpending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialSpending.ProtoReflect.Descriptor instead.
 func (*TrialSpending) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TrialSpending) GetTrials() uint32 {
@@ -2978,7 +3342,7 @@ type WorkCheck struct {
 
 func (x *WorkCheck) Reset() {
 	*x = WorkCheck{}
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3354,7 @@ func (x *WorkCheck) String() string {
 func (*WorkCheck) ProtoMessage() {}
 
 func (x *WorkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3367,7 @@ func (x *WorkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkCheck.ProtoReflect.Descriptor instead.
 func (*WorkCheck) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WorkCheck) GetOutcome() string {
@@ -3051,7 +3415,7 @@ type StartSearchRequest struct {
 
 func (x *StartSearchRequest) Reset() {
 	*x = StartSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3427,7 @@ func (x *StartSearchRequest) String() string {
 func (*StartSearchRequest) ProtoMessage() {}
 
 func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3440,7 @@ func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchRequest.ProtoReflect.Descriptor instead.
 func (*StartSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StartSearchRequest) GetSettings() *SearchSettings {
@@ -3123,7 +3487,7 @@ type StartSearchResponse struct {
 
 func (x *StartSearchResponse) Reset() {
 	*x = StartSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3499,7 @@ func (x *StartSearchResponse) String() string {
 func (*StartSearchResponse) ProtoMessage() {}
 
 func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3512,7 @@ func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchResponse.ProtoReflect.Descriptor instead.
 func (*StartSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StartSearchResponse) GetState() *SearchState {
@@ -3178,7 +3542,7 @@ type NextConfigurationRequest struct {
 
 func (x *NextConfigurationRequest) Reset() {
 	*x = NextConfigurationRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3554,7 @@ func (x *NextConfigurationRequest) String() string {
 func (*NextConfigurationRequest) ProtoMessage() {}
 
 func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3567,7 @@ func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*NextConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NextConfigurationRequest) GetJob() string {
@@ -3250,7 +3614,7 @@ type NextConfigurationResponse struct {
 
 func (x *NextConfigurationResponse) Reset() {
 	*x = NextConfigurationResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3626,7 @@ func (x *NextConfigurationResponse) String() string {
 func (*NextConfigurationResponse) ProtoMessage() {}
 
 func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3639,7 @@ func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationResponse.ProtoReflect.Descriptor instead.
 func (*NextConfigurationResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NextConfigurationResponse) GetSuggestion() *Suggestion {
@@ -3307,7 +3671,7 @@ type ReportRunRequest struct {
 
 func (x *ReportRunRequest) Reset() {
 	*x = ReportRunRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3319,7 +3683,7 @@ func (x *ReportRunRequest) String() string {
 func (*ReportRunRequest) ProtoMessage() {}
 
 func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3332,7 +3696,7 @@ func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunRequest.ProtoReflect.Descriptor instead.
 func (*ReportRunRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReportRunRequest) GetJob() string {
@@ -3417,7 +3781,7 @@ type ReportRunResponse struct {
 
 func (x *ReportRunResponse) Reset() {
 	*x = ReportRunResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3429,7 +3793,7 @@ func (x *ReportRunResponse) String() string {
 func (*ReportRunResponse) ProtoMessage() {}
 
 func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3442,7 +3806,7 @@ func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunResponse.ProtoReflect.Descriptor instead.
 func (*ReportRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReportRunResponse) GetState() *SearchState {
@@ -3468,7 +3832,7 @@ type UndoReportRequest struct {
 
 func (x *UndoReportRequest) Reset() {
 	*x = UndoReportRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3844,7 @@ func (x *UndoReportRequest) String() string {
 func (*UndoReportRequest) ProtoMessage() {}
 
 func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3493,7 +3857,7 @@ func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportRequest.ProtoReflect.Descriptor instead.
 func (*UndoReportRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UndoReportRequest) GetJob() string {
@@ -3514,7 +3878,7 @@ type UndoReportResponse struct {
 
 func (x *UndoReportResponse) Reset() {
 	*x = UndoReportResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3526,7 +3890,7 @@ func (x *UndoReportResponse) String() string {
 func (*UndoReportResponse) ProtoMessage() {}
 
 func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3903,7 @@ func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportResponse.ProtoReflect.Descriptor instead.
 func (*UndoReportResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UndoReportResponse) GetState() *SearchState {
@@ -3571,7 +3935,7 @@ type GetSearchRequest struct {
 
 func (x *GetSearchRequest) Reset() {
 	*x = GetSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3947,7 @@ func (x *GetSearchRequest) String() string {
 func (*GetSearchRequest) ProtoMessage() {}
 
 func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3960,7 @@ func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchRequest.ProtoReflect.Descriptor instead.
 func (*GetSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetSearchRequest) GetJob() string {
@@ -3636,7 +4000,7 @@ type GetSearchResponse struct {
 
 func (x *GetSearchResponse) Reset() {
 	*x = GetSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +4012,7 @@ func (x *GetSearchResponse) String() string {
 func (*GetSearchResponse) ProtoMessage() {}
 
 func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +4025,7 @@ func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchResponse.ProtoReflect.Descriptor instead.
 func (*GetSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetSearchResponse) GetState() *SearchState {
@@ -3679,7 +4043,7 @@ type ListSearchesRequest struct {
 
 func (x *ListSearchesRequest) Reset() {
 	*x = ListSearchesRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3691,7 +4055,7 @@ func (x *ListSearchesRequest) String() string {
 func (*ListSearchesRequest) ProtoMessage() {}
 
 func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3704,7 +4068,7 @@ func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesRequest.ProtoReflect.Descriptor instead.
 func (*ListSearchesRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 type ListSearchesResponse struct {
@@ -3716,7 +4080,7 @@ type ListSearchesResponse struct {
 
 func (x *ListSearchesResponse) Reset() {
 	*x = ListSearchesResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3728,7 +4092,7 @@ func (x *ListSearchesResponse) String() string {
 func (*ListSearchesResponse) ProtoMessage() {}
 
 func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3741,7 +4105,7 @@ func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesResponse.ProtoReflect.Descriptor instead.
 func (*ListSearchesResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListSearchesResponse) GetSearches() []*SearchState {
@@ -3760,7 +4124,7 @@ type DeleteSearchRequest struct {
 
 func (x *DeleteSearchRequest) Reset() {
 	*x = DeleteSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +4136,7 @@ func (x *DeleteSearchRequest) String() string {
 func (*DeleteSearchRequest) ProtoMessage() {}
 
 func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +4149,7 @@ func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteSearchRequest) GetJob() string {
@@ -3803,7 +4167,7 @@ type DeleteSearchResponse struct {
 
 func (x *DeleteSearchResponse) Reset() {
 	*x = DeleteSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3815,7 +4179,7 @@ func (x *DeleteSearchResponse) String() string {
 func (*DeleteSearchResponse) ProtoMessage() {}
 
 func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3828,7 +4192,7 @@ func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 type RecommendRequest struct {
@@ -3847,7 +4211,7 @@ type RecommendRequest struct {
 
 func (x *RecommendRequest) Reset() {
 	*x = RecommendRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4223,7 @@ func (x *RecommendRequest) String() string {
 func (*RecommendRequest) ProtoMessage() {}
 
 func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4236,7 @@ func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendRequest.ProtoReflect.Descriptor instead.
 func (*RecommendRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RecommendRequest) GetSettings() *SearchSettings {
@@ -3995,7 +4359,7 @@ type RecommendResponse struct {
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4371,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4384,7 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RecommendResponse) GetPredictions() []*Prediction {
@@ -4334,7 +4698,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4346,7 +4710,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4359,7 +4723,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Sources) GetOrganisations() uint32 {
@@ -4405,7 +4769,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4417,7 +4781,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4430,7 +4794,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 type Peer struct {
@@ -4481,7 +4845,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4493,7 +4857,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4506,7 +4870,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -4667,7 +5031,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +5043,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +5056,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -4719,7 +5083,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4731,7 +5095,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4744,7 +5108,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -4778,7 +5142,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4790,7 +5154,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4803,7 +5167,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Topic) GetName() string {
@@ -4892,7 +5256,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +5268,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +5281,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -4960,7 +5324,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4972,7 +5336,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4985,7 +5349,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -5105,7 +5469,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5117,7 +5481,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5130,7 +5494,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -5274,7 +5638,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5286,7 +5650,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5299,7 +5663,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -5404,7 +5768,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5416,7 +5780,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5429,7 +5793,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -5486,7 +5850,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5498,7 +5862,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5511,7 +5875,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -5621,7 +5985,7 @@ type OmittedSize struct {
 
 func (x *OmittedSize) Reset() {
 	*x = OmittedSize{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5633,7 +5997,7 @@ func (x *OmittedSize) String() string {
 func (*OmittedSize) ProtoMessage() {}
 
 func (x *OmittedSize) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5646,7 +6010,7 @@ func (x *OmittedSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OmittedSize.ProtoReflect.Descriptor instead.
 func (*OmittedSize) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *OmittedSize) GetJob() string {
@@ -5710,7 +6074,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5722,7 +6086,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5735,7 +6099,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -5791,7 +6155,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5803,7 +6167,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5816,7 +6180,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -5860,7 +6224,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5872,7 +6236,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5885,7 +6249,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -5925,7 +6289,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5937,7 +6301,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5950,7 +6314,7 @@ func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
 func (*Sources_Contributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38, 0}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *Sources_Contributor) GetOrganisation() string {
@@ -6002,7 +6366,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6014,7 +6378,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6027,7 +6391,7 @@ func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
 func (*Sources_Omission) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38, 1}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41, 1}
 }
 
 func (x *Sources_Omission) GetReason() string {
@@ -6067,7 +6431,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xaa\a\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xe5\a\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6092,14 +6456,35 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0elater_versions\x18P \x01(\tH\x01R\rlaterVersions\x88\x01\x01\x12!\n" +
 	"\tretracted\x18Q \x01(\bH\x02R\tretracted\x88\x01\x01\x12!\n" +
 	"\tgpu_model\x18\xb4\x01 \x01(\tH\x03R\bgpuModel\x88\x01\x01\x12J\n" +
-	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x04R\x0fsizeWithoutGpus\x88\x01\x01B\x15\n" +
+	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x04R\x0fsizeWithoutGpus\x88\x01\x01\x129\n" +
+	"\n" +
+	"allocation\x18\xb6\x01 \x01(\v2\x18.karasu.v1.RunAllocationR\n" +
+	"allocationB\x15\n" +
 	"\x13_time_limit_secondsB\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
 	"_gpu_modelB\x14\n" +
-	"\x12_size_without_gpus\"\x96\x03\n" +
+	"\x12_size_without_gpus\"\x93\x02\n" +
+	"\rRunAllocation\x12\x14\n" +
+	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
+	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
+	"\x04gpus\x18\x03 \x01(\rR\x04gpus\x12\x1d\n" +
+	"\n" +
+	"lists_gpus\x18\x04 \x01(\bR\tlistsGpus\x12\x19\n" +
+	"\bgpu_type\x18\x05 \x01(\tR\agpuType\x12\x12\n" +
+	"\x04unit\x18\x06 \x01(\tR\x04unit\x12\x1b\n" +
+	"\tfrom_dump\x18\a \x01(\bR\bfromDump\x12\x15\n" +
+	"\x06job_id\x18\b \x01(\tR\x05jobId\x12+\n" +
+	"\x05steps\x18\t \x01(\x0e2\x15.karasu.v1.StepEndingR\x05steps\x12\x15\n" +
+	"\x06run_id\x18\n" +
+	" \x01(\tR\x05runId\"\x92\x01\n" +
+	"\x12InterruptedAttempt\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
+	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12*\n" +
+	"\x11start_unix_millis\x18\x03 \x01(\x01R\x0fstartUnixMillis\x12'\n" +
+	"\x0fruntime_seconds\x18\x04 \x01(\x01R\x0eruntimeSeconds\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -6161,12 +6546,21 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x13unconfirmed_records\x18! \x01(\rR\x12unconfirmedRecords\x12+\n" +
 	"\x11arriving_programs\x18\" \x03(\tR\x10arrivingPrograms\x12.\n" +
 	"\x13keeps_used_programs\x18# \x01(\bR\x11keepsUsedPrograms\x12\x1b\n" +
-	"\tapi_level\x18$ \x01(\rR\bapiLevel\"7\n" +
+	"\tapi_level\x18$ \x01(\rR\bapiLevel\"\x92\x01\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
-	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"N\n" +
+	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12\x18\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\x12?\n" +
+	"\vinterrupted\x18\x03 \x03(\v2\x1d.karasu.v1.InterruptedAttemptR\vinterrupted\"\xc2\x01\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12\x1c\n" +
-	"\tunchanged\x18\x02 \x01(\rR\tunchanged\"\x9f\x01\n" +
+	"\tunchanged\x18\x02 \x01(\rR\tunchanged\x12:\n" +
+	"\vcorrections\x18\x03 \x03(\v2\x18.karasu.v1.RunCorrectionR\vcorrections\x12\x1c\n" +
+	"\trestarted\x18\x04 \x01(\rR\trestarted\x12\x18\n" +
+	"\ademoted\x18\x05 \x01(\rR\ademoted\"\x7f\n" +
+	"\rRunCorrection\x12&\n" +
+	"\x06stored\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x06stored\x12*\n" +
+	"\bimported\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\bimported\x12\x1a\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced\"\x9f\x01\n" +
 	"\x0fListRunsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x0e\n" +
@@ -6684,7 +7078,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x10TIMING_AMBIGUOUS\x10\x03\x12\x14\n" +
 	"\x10TIMING_CLOCK_GAP\x10\x04\x12\x13\n" +
 	"\x0fTIMING_UNSTATED\x10\x05\x12\x17\n" +
-	"\x13TIMING_EXTRAPOLATED\x10\x06*\xa5\x01\n" +
+	"\x13TIMING_EXTRAPOLATED\x10\x06*u\n" +
+	"\n" +
+	"StepEnding\x12\x1b\n" +
+	"\x17STEP_ENDING_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15STEP_ENDING_SIGNALLED\x10\x01\x12\x17\n" +
+	"\x13STEP_ENDING_EXCUSED\x10\x02\x12\x16\n" +
+	"\x12STEP_ENDING_FAILED\x10\x03*\xa5\x01\n" +
 	"\rCloseCallKind\x12\x1f\n" +
 	"\x1bCLOSE_CALL_KIND_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aCLOSE_CALL_KIND_EFFICIENCY\x10\x01\x12\x19\n" +
@@ -6754,354 +7154,364 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_api_proto_rawDescData
 }
 
-var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
-	(CloseCallKind)(0),                   // 2: karasu.v1.CloseCallKind
-	(*Workload)(nil),                     // 3: karasu.v1.Workload
-	(*Configuration)(nil),                // 4: karasu.v1.Configuration
-	(*Run)(nil),                          // 5: karasu.v1.Run
-	(*RunBilling)(nil),                   // 6: karasu.v1.RunBilling
-	(*StatusRequest)(nil),                // 7: karasu.v1.StatusRequest
-	(*StatusResponse)(nil),               // 8: karasu.v1.StatusResponse
-	(*ImportRunsRequest)(nil),            // 9: karasu.v1.ImportRunsRequest
-	(*ImportRunsResponse)(nil),           // 10: karasu.v1.ImportRunsResponse
-	(*ListRunsRequest)(nil),              // 11: karasu.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),             // 12: karasu.v1.ListRunsResponse
-	(*DeleteRunsRequest)(nil),            // 13: karasu.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),           // 14: karasu.v1.DeleteRunsResponse
-	(*SearchSettings)(nil),               // 15: karasu.v1.SearchSettings
-	(*Prediction)(nil),                   // 16: karasu.v1.Prediction
-	(*Weight)(nil),                       // 17: karasu.v1.Weight
-	(*Suggestion)(nil),                   // 18: karasu.v1.Suggestion
-	(*SearchStep)(nil),                   // 19: karasu.v1.SearchStep
-	(*SearchState)(nil),                  // 20: karasu.v1.SearchState
-	(*CloseCall)(nil),                    // 21: karasu.v1.CloseCall
-	(*WarmStart)(nil),                    // 22: karasu.v1.WarmStart
-	(*TrialSpending)(nil),                // 23: karasu.v1.TrialSpending
-	(*WorkCheck)(nil),                    // 24: karasu.v1.WorkCheck
-	(*StartSearchRequest)(nil),           // 25: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 26: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 27: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 28: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 29: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 30: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 31: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 32: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 33: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 34: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 35: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 36: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 37: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 38: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 39: karasu.v1.RecommendRequest
-	(*RecommendResponse)(nil),            // 40: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 41: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 42: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 43: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 44: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 45: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 46: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 47: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 48: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 49: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 50: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 51: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 52: karasu.v1.PreviewShareResponse
-	(*OmittedSize)(nil),                  // 53: karasu.v1.OmittedSize
-	(*SharedMethod)(nil),                 // 54: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 55: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 56: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 57: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 58: karasu.v1.Sources.Omission
-	nil,                                  // 59: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 60: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 61: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 62: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 63: karasu.v1.Pricing
-	(Verdict)(0),                         // 64: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 65: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 66: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 67: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 68: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 69: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 70: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 71: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 72: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 73: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 74: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 75: karasu.v1.Refusal
-	(*Record)(nil),                       // 76: karasu.v1.Record
-	(*RunSummary)(nil),                   // 77: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 78: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 79: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 80: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 81: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 82: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 83: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 84: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 85: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 86: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 87: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 88: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 89: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 90: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 91: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 92: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 93: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 94: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 95: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 96: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 97: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 98: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 99: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 100: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 101: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 102: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 103: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 104: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 105: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 106: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 107: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 108: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 109: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 110: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 111: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 112: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 113: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 114: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 115: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 116: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 117: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 118: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 119: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 120: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 121: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 122: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 123: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 124: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 125: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 126: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 127: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 128: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 129: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 130: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 131: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 132: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 133: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 134: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 135: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 136: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 137: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 138: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 139: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 140: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 141: karasu.v1.BackupResponse
+	(StepEnding)(0),                      // 2: karasu.v1.StepEnding
+	(CloseCallKind)(0),                   // 3: karasu.v1.CloseCallKind
+	(*Workload)(nil),                     // 4: karasu.v1.Workload
+	(*Configuration)(nil),                // 5: karasu.v1.Configuration
+	(*Run)(nil),                          // 6: karasu.v1.Run
+	(*RunAllocation)(nil),                // 7: karasu.v1.RunAllocation
+	(*InterruptedAttempt)(nil),           // 8: karasu.v1.InterruptedAttempt
+	(*RunBilling)(nil),                   // 9: karasu.v1.RunBilling
+	(*StatusRequest)(nil),                // 10: karasu.v1.StatusRequest
+	(*StatusResponse)(nil),               // 11: karasu.v1.StatusResponse
+	(*ImportRunsRequest)(nil),            // 12: karasu.v1.ImportRunsRequest
+	(*ImportRunsResponse)(nil),           // 13: karasu.v1.ImportRunsResponse
+	(*RunCorrection)(nil),                // 14: karasu.v1.RunCorrection
+	(*ListRunsRequest)(nil),              // 15: karasu.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),             // 16: karasu.v1.ListRunsResponse
+	(*DeleteRunsRequest)(nil),            // 17: karasu.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),           // 18: karasu.v1.DeleteRunsResponse
+	(*SearchSettings)(nil),               // 19: karasu.v1.SearchSettings
+	(*Prediction)(nil),                   // 20: karasu.v1.Prediction
+	(*Weight)(nil),                       // 21: karasu.v1.Weight
+	(*Suggestion)(nil),                   // 22: karasu.v1.Suggestion
+	(*SearchStep)(nil),                   // 23: karasu.v1.SearchStep
+	(*SearchState)(nil),                  // 24: karasu.v1.SearchState
+	(*CloseCall)(nil),                    // 25: karasu.v1.CloseCall
+	(*WarmStart)(nil),                    // 26: karasu.v1.WarmStart
+	(*TrialSpending)(nil),                // 27: karasu.v1.TrialSpending
+	(*WorkCheck)(nil),                    // 28: karasu.v1.WorkCheck
+	(*StartSearchRequest)(nil),           // 29: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 30: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 31: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 32: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 33: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 34: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 35: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 36: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 37: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 38: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 39: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 40: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 41: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 42: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 43: karasu.v1.RecommendRequest
+	(*RecommendResponse)(nil),            // 44: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 45: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 46: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 47: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 48: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 49: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 50: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 51: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 52: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 53: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 54: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 55: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 56: karasu.v1.PreviewShareResponse
+	(*OmittedSize)(nil),                  // 57: karasu.v1.OmittedSize
+	(*SharedMethod)(nil),                 // 58: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 59: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 60: karasu.v1.ExactWorkload
+	(*Sources_Contributor)(nil),          // 61: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 62: karasu.v1.Sources.Omission
+	nil,                                  // 63: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 64: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 65: karasu.v1.ResourceMetrics
+	(*WatchedFolder)(nil),                // 66: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 67: karasu.v1.Pricing
+	(Verdict)(0),                         // 68: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 69: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 70: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 71: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 72: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 73: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 74: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 75: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 76: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 77: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 78: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 79: karasu.v1.Refusal
+	(*Record)(nil),                       // 80: karasu.v1.Record
+	(*RunSummary)(nil),                   // 81: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 82: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 83: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 84: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 85: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 86: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 87: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 88: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 89: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 90: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 91: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 92: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 93: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 94: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 95: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 96: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 97: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 98: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 99: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 100: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 101: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 102: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 103: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 104: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 105: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 106: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 107: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 108: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 109: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 110: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 111: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 112: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 113: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 114: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 115: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 116: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 117: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 118: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 119: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 120: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 121: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 122: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 123: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 124: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 125: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 126: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 127: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 128: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 129: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 130: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 131: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 132: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 133: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 134: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 135: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 136: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 137: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 138: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 139: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 140: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 141: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 142: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 143: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 144: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 145: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	60,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
-	3,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
-	4,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
+	64,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	4,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
+	5,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	61,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
-	6,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
+	65,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	9,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	4,   // 7: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
-	62,  // 8: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	5,   // 9: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	5,   // 10: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	3,   // 11: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	4,   // 12: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	63,  // 13: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	4,   // 14: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	64,  // 15: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	16,  // 16: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	17,  // 17: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	16,  // 18: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	16,  // 19: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	16,  // 20: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	5,   // 21: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	15,  // 22: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	19,  // 23: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	16,  // 24: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	17,  // 25: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	18,  // 26: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	19,  // 27: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	4,   // 28: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	65,  // 29: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	16,  // 30: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	66,  // 31: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	22,  // 32: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	23,  // 33: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	16,  // 34: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	67,  // 35: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	24,  // 36: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	68,  // 37: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	69,  // 38: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	21,  // 39: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 40: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	4,   // 41: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	2,   // 42: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	4,   // 43: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	4,   // 44: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	4,   // 45: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	4,   // 46: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	4,   // 47: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	15,  // 48: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 49: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	4,   // 50: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	20,  // 51: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	4,   // 52: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	18,  // 53: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	4,   // 54: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 55: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 56: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	20,  // 57: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	16,  // 58: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	20,  // 59: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 60: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	20,  // 61: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 62: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	15,  // 63: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	4,   // 64: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	16,  // 65: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	17,  // 66: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	16,  // 67: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	16,  // 68: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	18,  // 69: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	70,  // 70: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	65,  // 71: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	4,   // 72: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	16,  // 73: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	71,  // 74: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	72,  // 75: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	16,  // 76: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	73,  // 77: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	41,  // 78: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	16,  // 79: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	66,  // 80: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	74,  // 81: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	67,  // 82: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	68,  // 83: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	21,  // 84: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	4,   // 85: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	57,  // 86: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	58,  // 87: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	75,  // 88: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	43,  // 89: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	46,  // 90: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	76,  // 91: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	77,  // 92: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	78,  // 93: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	79,  // 94: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	80,  // 95: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	81,  // 96: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	82,  // 97: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	83,  // 98: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	84,  // 99: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	85,  // 100: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	50,  // 101: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	51,  // 102: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	49,  // 103: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	50,  // 104: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 105: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	55,  // 106: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	54,  // 107: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	53,  // 108: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	56,  // 109: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	7,   // 110: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	9,   // 111: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	11,  // 112: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	13,  // 113: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	86,  // 114: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	87,  // 115: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	88,  // 116: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	89,  // 117: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	90,  // 118: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	25,  // 119: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	27,  // 120: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	29,  // 121: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	31,  // 122: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	33,  // 123: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	35,  // 124: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	37,  // 125: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	39,  // 126: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	91,  // 127: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	92,  // 128: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	93,  // 129: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	94,  // 130: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	95,  // 131: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	96,  // 132: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	97,  // 133: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	98,  // 134: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	99,  // 135: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	100, // 136: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	101, // 137: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	102, // 138: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	42,  // 139: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	103, // 140: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	104, // 141: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	45,  // 142: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	105, // 143: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	106, // 144: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	107, // 145: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	108, // 146: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	109, // 147: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	48,  // 148: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	110, // 149: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	111, // 150: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	112, // 151: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	113, // 152: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	8,   // 153: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	10,  // 154: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	12,  // 155: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	14,  // 156: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	114, // 157: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	115, // 158: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	116, // 159: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	117, // 160: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	118, // 161: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	26,  // 162: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	28,  // 163: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	30,  // 164: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	32,  // 165: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	34,  // 166: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	36,  // 167: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	38,  // 168: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	40,  // 169: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	119, // 170: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	120, // 171: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	121, // 172: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	122, // 173: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	123, // 174: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	124, // 175: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	125, // 176: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	126, // 177: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	127, // 178: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	128, // 179: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	129, // 180: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	130, // 181: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	44,  // 182: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	131, // 183: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	132, // 184: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	47,  // 185: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	133, // 186: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	134, // 187: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	135, // 188: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	136, // 189: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	137, // 190: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	52,  // 191: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	138, // 192: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	139, // 193: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	140, // 194: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	141, // 195: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	153, // [153:196] is the sub-list for method output_type
-	110, // [110:153] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	5,   // 7: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
+	7,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
+	2,   // 9: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
+	66,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	6,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	8,   // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
+	14,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	6,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	6,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	6,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	4,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	5,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	67,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	5,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	68,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	20,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	21,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	20,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	20,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	20,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	6,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	19,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	23,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	20,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	21,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	22,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	23,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	5,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	69,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	20,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	70,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	26,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	27,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	20,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	71,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	28,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	72,  // 43: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	73,  // 44: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	25,  // 45: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 46: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	5,   // 47: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 48: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	5,   // 49: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	5,   // 50: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	5,   // 51: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	5,   // 52: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	5,   // 53: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	19,  // 54: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	6,   // 55: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	5,   // 56: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	24,  // 57: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 58: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	22,  // 59: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	5,   // 60: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 61: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	1,   // 62: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	24,  // 63: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 64: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	24,  // 65: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	6,   // 66: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	24,  // 67: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	24,  // 68: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	19,  // 69: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 70: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	20,  // 71: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	21,  // 72: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	20,  // 73: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	20,  // 74: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	22,  // 75: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	74,  // 76: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	69,  // 77: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	5,   // 78: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	20,  // 79: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	75,  // 80: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	76,  // 81: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	20,  // 82: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	77,  // 83: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	45,  // 84: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	20,  // 85: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	70,  // 86: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	78,  // 87: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	71,  // 88: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	72,  // 89: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	25,  // 90: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 91: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	61,  // 92: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	62,  // 93: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	79,  // 94: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	47,  // 95: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	50,  // 96: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	80,  // 97: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	81,  // 98: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	82,  // 99: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	83,  // 100: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	84,  // 101: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	85,  // 102: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	86,  // 103: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	87,  // 104: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	88,  // 105: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	89,  // 106: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	54,  // 107: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	55,  // 108: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	53,  // 109: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	54,  // 110: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	63,  // 111: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	59,  // 112: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	58,  // 113: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	57,  // 114: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	60,  // 115: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	10,  // 116: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	12,  // 117: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	15,  // 118: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	17,  // 119: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	90,  // 120: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	91,  // 121: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	92,  // 122: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	93,  // 123: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	94,  // 124: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	29,  // 125: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	31,  // 126: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	33,  // 127: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	35,  // 128: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	37,  // 129: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	39,  // 130: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	41,  // 131: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	43,  // 132: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	95,  // 133: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	96,  // 134: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	97,  // 135: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	98,  // 136: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	99,  // 137: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	100, // 138: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	101, // 139: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	102, // 140: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	103, // 141: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	104, // 142: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	105, // 143: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	106, // 144: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	46,  // 145: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	107, // 146: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	108, // 147: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	49,  // 148: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	109, // 149: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	110, // 150: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	111, // 151: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	112, // 152: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	113, // 153: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	52,  // 154: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	114, // 155: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	115, // 156: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	116, // 157: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	117, // 158: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	11,  // 159: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	13,  // 160: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	16,  // 161: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	18,  // 162: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	118, // 163: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	119, // 164: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	120, // 165: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	121, // 166: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	122, // 167: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	30,  // 168: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	32,  // 169: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	34,  // 170: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	36,  // 171: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	38,  // 172: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	40,  // 173: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	42,  // 174: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	44,  // 175: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	123, // 176: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	124, // 177: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	125, // 178: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	126, // 179: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	127, // 180: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	128, // 181: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	129, // 182: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	130, // 183: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	131, // 184: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	132, // 185: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	133, // 186: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	134, // 187: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	48,  // 188: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	135, // 189: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	136, // 190: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	51,  // 191: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	137, // 192: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	138, // 193: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	139, // 194: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	140, // 195: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	141, // 196: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	56,  // 197: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	142, // 198: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	143, // 199: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	144, // 200: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	145, // 201: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	159, // [159:202] is the sub-list for method output_type
+	116, // [116:159] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -7128,19 +7538,19 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_stage_proto_init()
 	file_karasu_v1_throughput_proto_init()
 	file_karasu_v1_api_proto_msgTypes[2].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[13].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[20].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[21].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[37].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[19].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[23].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[24].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[40].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   57,
+			NumEnums:      4,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

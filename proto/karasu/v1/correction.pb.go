@@ -30,7 +30,9 @@ type ReplaceRunsRequest struct {
 	// Each replacement is one run with the labels of a later command, which UpdateJob can take back.
 	LendsLabels bool `protobuf:"varint,2,opt,name=lends_labels,json=lendsLabels,proto3" json:"lends_labels,omitempty"`
 	// With lends_labels: that command starts a search. Deleting it before a trial completes takes them back too.
-	ForSearch     bool `protobuf:"varint,3,opt,name=for_search,json=forSearch,proto3" json:"for_search,omitempty"`
+	ForSearch bool `protobuf:"varint,3,opt,name=for_search,json=forSearch,proto3" json:"for_search,omitempty"`
+	// The old runs stay stored, but no longer count.
+	KeepsOld      bool `protobuf:"varint,4,opt,name=keeps_old,json=keepsOld,proto3" json:"keeps_old,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -82,6 +84,13 @@ func (x *ReplaceRunsRequest) GetLendsLabels() bool {
 func (x *ReplaceRunsRequest) GetForSearch() bool {
 	if x != nil {
 		return x.ForSearch
+	}
+	return false
+}
+
+func (x *ReplaceRunsRequest) GetKeepsOld() bool {
+	if x != nil {
+		return x.KeepsOld
 	}
 	return false
 }
@@ -216,12 +225,13 @@ var File_karasu_v1_correction_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_correction_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/correction.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\x92\x01\n" +
+	"\x1akarasu/v1/correction.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\"\xaf\x01\n" +
 	"\x12ReplaceRunsRequest\x12:\n" +
 	"\freplacements\x18\x01 \x03(\v2\x16.karasu.v1.ReplacementR\freplacements\x12!\n" +
 	"\flends_labels\x18\x02 \x01(\bR\vlendsLabels\x12\x1d\n" +
 	"\n" +
-	"for_search\x18\x03 \x01(\bR\tforSearch\"C\n" +
+	"for_search\x18\x03 \x01(\bR\tforSearch\x12\x1b\n" +
+	"\tkeeps_old\x18\x04 \x01(\bR\bkeepsOld\"C\n" +
 	"\vReplacement\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\"\n" +
 	"\x04runs\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04runs\"\x84\x01\n" +

@@ -40,7 +40,17 @@ type StoredJob struct {
 	PendingMove     *StoredMove `protobuf:"bytes,7,opt,name=pending_move,json=pendingMove,proto3" json:"pending_move,omitempty"`
 	PendingDeletion bool        `protobuf:"varint,8,opt,name=pending_deletion,json=pendingDeletion,proto3" json:"pending_deletion,omitempty"`
 	// The latest that a search or a production run has sent for each machine type.
-	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
+	Billing *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
+	// Some runs have an allocation, so their sizes depend on the others.
+	Allocated bool `protobuf:"varint,180,opt,name=allocated,proto3" json:"allocated,omitempty"`
+	// The runs are changing their unit. The job is not published until that is complete.
+	PendingSizes bool `protobuf:"varint,181,opt,name=pending_sizes,json=pendingSizes,proto3" json:"pending_sizes,omitempty"`
+	// The attempts that Slurm has interrupted, oldest first.
+	Interrupted []*StoredAttempt `protobuf:"bytes,182,rep,name=interrupted,proto3" json:"interrupted,omitempty"`
+	// The sorted marks of the rows that an import has announced, and that have had no review.
+	UnreviewedRows []uint64 `protobuf:"fixed64,183,rep,packed,name=unreviewed_rows,json=unreviewedRows,proto3" json:"unreviewed_rows,omitempty"`
+	// The sizes that have changed their unit.
+	Respellings   []*StoredRespelling `protobuf:"bytes,184,rep,name=respellings,proto3" json:"respellings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -138,6 +148,171 @@ func (x *StoredJob) GetBilling() *BillingRates {
 	return nil
 }
 
+func (x *StoredJob) GetAllocated() bool {
+	if x != nil {
+		return x.Allocated
+	}
+	return false
+}
+
+func (x *StoredJob) GetPendingSizes() bool {
+	if x != nil {
+		return x.PendingSizes
+	}
+	return false
+}
+
+func (x *StoredJob) GetInterrupted() []*StoredAttempt {
+	if x != nil {
+		return x.Interrupted
+	}
+	return nil
+}
+
+func (x *StoredJob) GetUnreviewedRows() []uint64 {
+	if x != nil {
+		return x.UnreviewedRows
+	}
+	return nil
+}
+
+func (x *StoredJob) GetRespellings() []*StoredRespelling {
+	if x != nil {
+		return x.Respellings
+	}
+	return nil
+}
+
+// StoredAttempt is an attempt of a Slurm job that is no run.
+type StoredAttempt struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	JobId            string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	StartUnixSeconds int64                  `protobuf:"varint,2,opt,name=start_unix_seconds,json=startUnixSeconds,proto3" json:"start_unix_seconds,omitempty"`
+	RuntimeSeconds   float64                `protobuf:"fixed64,3,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *StoredAttempt) Reset() {
+	*x = StoredAttempt{}
+	mi := &file_karasu_v1_job_state_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredAttempt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredAttempt) ProtoMessage() {}
+
+func (x *StoredAttempt) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_job_state_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredAttempt.ProtoReflect.Descriptor instead.
+func (*StoredAttempt) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StoredAttempt) GetJobId() string {
+	if x != nil {
+		return x.JobId
+	}
+	return ""
+}
+
+func (x *StoredAttempt) GetStartUnixSeconds() int64 {
+	if x != nil {
+		return x.StartUnixSeconds
+	}
+	return 0
+}
+
+func (x *StoredAttempt) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
+// StoredRespelling gives the name that a size had before its first change of unit. Its noise stays under that name.
+type StoredRespelling struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	MachineType      string                 `protobuf:"bytes,1,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	ScaleOut         uint32                 `protobuf:"varint,2,opt,name=scale_out,json=scaleOut,proto3" json:"scale_out,omitempty"`
+	FirstMachineType string                 `protobuf:"bytes,3,opt,name=first_machine_type,json=firstMachineType,proto3" json:"first_machine_type,omitempty"`
+	FirstScaleOut    uint32                 `protobuf:"varint,4,opt,name=first_scale_out,json=firstScaleOut,proto3" json:"first_scale_out,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *StoredRespelling) Reset() {
+	*x = StoredRespelling{}
+	mi := &file_karasu_v1_job_state_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredRespelling) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredRespelling) ProtoMessage() {}
+
+func (x *StoredRespelling) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_job_state_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredRespelling.ProtoReflect.Descriptor instead.
+func (*StoredRespelling) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StoredRespelling) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *StoredRespelling) GetScaleOut() uint32 {
+	if x != nil {
+		return x.ScaleOut
+	}
+	return 0
+}
+
+func (x *StoredRespelling) GetFirstMachineType() string {
+	if x != nil {
+		return x.FirstMachineType
+	}
+	return ""
+}
+
+func (x *StoredRespelling) GetFirstScaleOut() uint32 {
+	if x != nil {
+		return x.FirstScaleOut
+	}
+	return 0
+}
+
 // StoredChoice names a job's current workload, until a later run is in another.
 type StoredChoice struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -151,7 +326,7 @@ type StoredChoice struct {
 
 func (x *StoredChoice) Reset() {
 	*x = StoredChoice{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[1]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -163,7 +338,7 @@ func (x *StoredChoice) String() string {
 func (*StoredChoice) ProtoMessage() {}
 
 func (x *StoredChoice) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[1]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -176,7 +351,7 @@ func (x *StoredChoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredChoice.ProtoReflect.Descriptor instead.
 func (*StoredChoice) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StoredChoice) GetWorkload() *JobLabels {
@@ -221,7 +396,7 @@ type StoredVersion struct {
 
 func (x *StoredVersion) Reset() {
 	*x = StoredVersion{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[2]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -233,7 +408,7 @@ func (x *StoredVersion) String() string {
 func (*StoredVersion) ProtoMessage() {}
 
 func (x *StoredVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[2]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -246,7 +421,7 @@ func (x *StoredVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
 func (*StoredVersion) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StoredVersion) GetWorkload() *JobLabels {
@@ -322,7 +497,7 @@ type StoredLoan struct {
 
 func (x *StoredLoan) Reset() {
 	*x = StoredLoan{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -334,7 +509,7 @@ func (x *StoredLoan) String() string {
 func (*StoredLoan) ProtoMessage() {}
 
 func (x *StoredLoan) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -347,7 +522,7 @@ func (x *StoredLoan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredLoan.ProtoReflect.Descriptor instead.
 func (*StoredLoan) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StoredLoan) GetOwn() *JobLabels {
@@ -399,13 +574,15 @@ type StoredMove struct {
 	IgnoresGpus bool `protobuf:"varint,7,opt,name=ignores_gpus,json=ignoresGpus,proto3" json:"ignores_gpus,omitempty"`
 	// The doubt of each run whose size changes, unless it has one that does more than await a confirmation of its reading.
 	Contradiction string `protobuf:"bytes,8,opt,name=contradiction,proto3" json:"contradiction,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The machine type that the user has named. Runs with an allocation move to it, and then derive their sizes again.
+	NamedMachineType string `protobuf:"bytes,9,opt,name=named_machine_type,json=namedMachineType,proto3" json:"named_machine_type,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StoredMove) Reset() {
 	*x = StoredMove{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +594,7 @@ func (x *StoredMove) String() string {
 func (*StoredMove) ProtoMessage() {}
 
 func (x *StoredMove) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +607,7 @@ func (x *StoredMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMove.ProtoReflect.Descriptor instead.
 func (*StoredMove) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StoredMove) GetFromJob() string {
@@ -489,11 +666,18 @@ func (x *StoredMove) GetContradiction() string {
 	return ""
 }
 
+func (x *StoredMove) GetNamedMachineType() string {
+	if x != nil {
+		return x.NamedMachineType
+	}
+	return ""
+}
+
 var File_karasu_v1_job_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\n" +
-	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\xaa\x03\n" +
+	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\x96\x05\n" +
 	"\tStoredJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x121\n" +
 	"\acurrent\x18\x02 \x01(\v2\x17.karasu.v1.StoredChoiceR\acurrent\x124\n" +
@@ -503,7 +687,21 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\tlog_moves\x18\x06 \x03(\v2\x15.karasu.v1.StoredMoveR\blogMoves\x128\n" +
 	"\fpending_move\x18\a \x01(\v2\x15.karasu.v1.StoredMoveR\vpendingMove\x12)\n" +
 	"\x10pending_deletion\x18\b \x01(\bR\x0fpendingDeletion\x122\n" +
-	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\"y\n" +
+	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12\x1d\n" +
+	"\tallocated\x18\xb4\x01 \x01(\bR\tallocated\x12$\n" +
+	"\rpending_sizes\x18\xb5\x01 \x01(\bR\fpendingSizes\x12;\n" +
+	"\vinterrupted\x18\xb6\x01 \x03(\v2\x18.karasu.v1.StoredAttemptR\vinterrupted\x12(\n" +
+	"\x0funreviewed_rows\x18\xb7\x01 \x03(\x06R\x0eunreviewedRows\x12>\n" +
+	"\vrespellings\x18\xb8\x01 \x03(\v2\x1b.karasu.v1.StoredRespellingR\vrespellings\"}\n" +
+	"\rStoredAttempt\x12\x15\n" +
+	"\x06job_id\x18\x01 \x01(\tR\x05jobId\x12,\n" +
+	"\x12start_unix_seconds\x18\x02 \x01(\x03R\x10startUnixSeconds\x12'\n" +
+	"\x0fruntime_seconds\x18\x03 \x01(\x01R\x0eruntimeSeconds\"\xa8\x01\n" +
+	"\x10StoredRespelling\x12!\n" +
+	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
+	"\x12first_machine_type\x18\x03 \x01(\tR\x10firstMachineType\x12&\n" +
+	"\x0ffirst_scale_out\x18\x04 \x01(\rR\rfirstScaleOut\"y\n" +
 	"\fStoredChoice\x120\n" +
 	"\bworkload\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\bworkload\x12\x1f\n" +
 	"\vunix_millis\x18\x02 \x01(\x01R\n" +
@@ -527,7 +725,7 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\town_doubt\x18\x03 \x01(\tR\bownDoubt\x12\x12\n" +
 	"\x04runs\x18\x04 \x03(\x06R\x04runs\x12\x1d\n" +
 	"\n" +
-	"for_search\x18\x05 \x01(\bR\tforSearch\"\x8e\x02\n" +
+	"for_search\x18\x05 \x01(\bR\tforSearch\"\xbc\x02\n" +
 	"\n" +
 	"StoredMove\x12\x19\n" +
 	"\bfrom_job\x18\x01 \x01(\tR\afromJob\x12\x15\n" +
@@ -538,7 +736,8 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\vunix_millis\x18\x06 \x01(\x01R\n" +
 	"unixMillis\x12!\n" +
 	"\fignores_gpus\x18\a \x01(\bR\vignoresGpus\x12$\n" +
-	"\rcontradiction\x18\b \x01(\tR\rcontradictionB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\rcontradiction\x18\b \x01(\tR\rcontradiction\x12,\n" +
+	"\x12named_machine_type\x18\t \x01(\tR\x10namedMachineTypeB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_job_state_proto_rawDescOnce sync.Once
@@ -552,34 +751,38 @@ func file_karasu_v1_job_state_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_job_state_proto_rawDescData
 }
 
-var file_karasu_v1_job_state_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_karasu_v1_job_state_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_karasu_v1_job_state_proto_goTypes = []any{
-	(*StoredJob)(nil),     // 0: karasu.v1.StoredJob
-	(*StoredChoice)(nil),  // 1: karasu.v1.StoredChoice
-	(*StoredVersion)(nil), // 2: karasu.v1.StoredVersion
-	(*StoredLoan)(nil),    // 3: karasu.v1.StoredLoan
-	(*StoredMove)(nil),    // 4: karasu.v1.StoredMove
-	(*BillingRates)(nil),  // 5: karasu.v1.BillingRates
-	(*JobLabels)(nil),     // 6: karasu.v1.JobLabels
+	(*StoredJob)(nil),        // 0: karasu.v1.StoredJob
+	(*StoredAttempt)(nil),    // 1: karasu.v1.StoredAttempt
+	(*StoredRespelling)(nil), // 2: karasu.v1.StoredRespelling
+	(*StoredChoice)(nil),     // 3: karasu.v1.StoredChoice
+	(*StoredVersion)(nil),    // 4: karasu.v1.StoredVersion
+	(*StoredLoan)(nil),       // 5: karasu.v1.StoredLoan
+	(*StoredMove)(nil),       // 6: karasu.v1.StoredMove
+	(*BillingRates)(nil),     // 7: karasu.v1.BillingRates
+	(*JobLabels)(nil),        // 8: karasu.v1.JobLabels
 }
 var file_karasu_v1_job_state_proto_depIdxs = []int32{
-	1,  // 0: karasu.v1.StoredJob.current:type_name -> karasu.v1.StoredChoice
-	2,  // 1: karasu.v1.StoredJob.versions:type_name -> karasu.v1.StoredVersion
-	3,  // 2: karasu.v1.StoredJob.loans:type_name -> karasu.v1.StoredLoan
-	4,  // 3: karasu.v1.StoredJob.log_moves:type_name -> karasu.v1.StoredMove
-	4,  // 4: karasu.v1.StoredJob.pending_move:type_name -> karasu.v1.StoredMove
-	5,  // 5: karasu.v1.StoredJob.billing:type_name -> karasu.v1.BillingRates
-	6,  // 6: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
-	6,  // 7: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
-	6,  // 8: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
-	6,  // 9: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
-	6,  // 10: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
-	6,  // 11: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	3,  // 0: karasu.v1.StoredJob.current:type_name -> karasu.v1.StoredChoice
+	4,  // 1: karasu.v1.StoredJob.versions:type_name -> karasu.v1.StoredVersion
+	5,  // 2: karasu.v1.StoredJob.loans:type_name -> karasu.v1.StoredLoan
+	6,  // 3: karasu.v1.StoredJob.log_moves:type_name -> karasu.v1.StoredMove
+	6,  // 4: karasu.v1.StoredJob.pending_move:type_name -> karasu.v1.StoredMove
+	7,  // 5: karasu.v1.StoredJob.billing:type_name -> karasu.v1.BillingRates
+	1,  // 6: karasu.v1.StoredJob.interrupted:type_name -> karasu.v1.StoredAttempt
+	2,  // 7: karasu.v1.StoredJob.respellings:type_name -> karasu.v1.StoredRespelling
+	8,  // 8: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
+	8,  // 9: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
+	8,  // 10: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
+	8,  // 11: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
+	8,  // 12: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
+	8,  // 13: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_job_state_proto_init() }
@@ -589,14 +792,14 @@ func file_karasu_v1_job_state_proto_init() {
 	}
 	file_karasu_v1_jobs_proto_init()
 	file_karasu_v1_pricing_proto_init()
-	file_karasu_v1_job_state_proto_msgTypes[2].OneofWrappers = []any{}
+	file_karasu_v1_job_state_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_job_state_proto_rawDesc), len(file_karasu_v1_job_state_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

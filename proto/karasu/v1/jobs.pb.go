@@ -933,7 +933,9 @@ type ReviewTableRequest struct {
 	// The positions, from 0, of the rows that were already stored before this import.
 	KnownRows []uint32 `protobuf:"varint,3,rep,packed,name=known_rows,json=knownRows,proto3" json:"known_rows,omitempty"`
 	// The table replaces the older figures of the sizes that it has measured again.
-	Replace       bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
+	Replace bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
+	// The rows are about to be stored. The daemon only returns known_rows, and remembers the others until it has reviewed them.
+	Announce      bool `protobuf:"varint,5,opt,name=announce,proto3" json:"announce,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -996,12 +998,23 @@ func (x *ReviewTableRequest) GetReplace() bool {
 	return false
 }
 
+func (x *ReviewTableRequest) GetAnnounce() bool {
+	if x != nil {
+		return x.Announce
+	}
+	return false
+}
+
 type ReviewTableResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A line for the user if a version has begun, and otherwise empty.
 	Notice string `protobuf:"bytes,1,opt,name=notice,proto3" json:"notice,omitempty"`
 	// The number of runs that have stopped counting without a new version.
-	ReplacedRuns  uint32 `protobuf:"varint,2,opt,name=replaced_runs,json=replacedRuns,proto3" json:"replaced_runs,omitempty"`
+	ReplacedRuns uint32 `protobuf:"varint,2,opt,name=replaced_runs,json=replacedRuns,proto3" json:"replaced_runs,omitempty"`
+	// For an announcement: the positions of the rows that an earlier import has stored and completed.
+	KnownRows []uint32 `protobuf:"varint,3,rep,packed,name=known_rows,json=knownRows,proto3" json:"known_rows,omitempty"`
+	// For an announcement: an earlier import has stored some of the rows, and ended before their review.
+	Resumes       bool `protobuf:"varint,4,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1048,6 +1061,20 @@ func (x *ReviewTableResponse) GetReplacedRuns() uint32 {
 		return x.ReplacedRuns
 	}
 	return 0
+}
+
+func (x *ReviewTableResponse) GetKnownRows() []uint32 {
+	if x != nil {
+		return x.KnownRows
+	}
+	return nil
+}
+
+func (x *ReviewTableResponse) GetResumes() bool {
+	if x != nil {
+		return x.Resumes
+	}
+	return false
 }
 
 var File_karasu_v1_jobs_proto protoreflect.FileDescriptor
@@ -1130,16 +1157,20 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\x10DeleteJobRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"6\n" +
 	"\x11DeleteJobResponse\x12!\n" +
-	"\fdeleted_runs\x18\x01 \x01(\rR\vdeletedRuns\"\x83\x01\n" +
+	"\fdeleted_runs\x18\x01 \x01(\rR\vdeletedRuns\"\x9f\x01\n" +
 	"\x12ReviewTableRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\"\n" +
 	"\x04rows\x18\x02 \x03(\v2\x0e.karasu.v1.RunR\x04rows\x12\x1d\n" +
 	"\n" +
 	"known_rows\x18\x03 \x03(\rR\tknownRows\x12\x18\n" +
-	"\areplace\x18\x04 \x01(\bR\areplace\"R\n" +
+	"\areplace\x18\x04 \x01(\bR\areplace\x12\x1a\n" +
+	"\bannounce\x18\x05 \x01(\bR\bannounce\"\x8b\x01\n" +
 	"\x13ReviewTableResponse\x12\x16\n" +
 	"\x06notice\x18\x01 \x01(\tR\x06notice\x12#\n" +
-	"\rreplaced_runs\x18\x02 \x01(\rR\freplacedRuns2\xa9\x02\n" +
+	"\rreplaced_runs\x18\x02 \x01(\rR\freplacedRuns\x12\x1d\n" +
+	"\n" +
+	"known_rows\x18\x03 \x03(\rR\tknownRows\x12\x18\n" +
+	"\aresumes\x18\x04 \x01(\bR\aresumes2\xa9\x02\n" +
 	"\n" +
 	"JobService\x12=\n" +
 	"\x06GetJob\x12\x18.karasu.v1.GetJobRequest\x1a\x19.karasu.v1.GetJobResponse\x12F\n" +
