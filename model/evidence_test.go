@@ -17,8 +17,8 @@ func completedOn(nodes int, machineType string, seconds float64) model.Run {
 	return model.Run{Configuration: model.Configuration{MachineType: machineType, ScaleOut: nodes}, RuntimeSeconds: seconds, Outcome: model.OK}
 }
 
-func doubtsOf(runs []model.Run) []model.Doubt {
-	return model.Doubts(runs, func(machineType string) model.Resources { return evidenceMachines[machineType] })
+func doubtsOf(runs []model.Run) []model.Implausibility {
+	return model.Implausibilities(runs, func(machineType string) model.Resources { return evidenceMachines[machineType] })
 }
 
 func TestDoubts(t *testing.T) {
@@ -30,33 +30,33 @@ func TestDoubts(t *testing.T) {
 	usual := []model.Run{with(completedOn(16, "m", 1500), 200e9, full, iterations), with(completedOn(12, "m", 1900), 200e9, full, iterations)}
 	for name, c := range map[string]struct {
 		last []model.Run
-		want model.Doubt
+		want model.Implausibility
 	}{
 		"a smoke test":                  {[]model.Run{completedOn(4, "m", 25)}, model.TooFast},
 		"a smoke test on the same size": {[]model.Run{completedOn(16, "m", 25)}, model.TooFast},
 		"minutes typed as seconds":      {[]model.Run{completedOn(24, "r", 18)}, model.TooFast},
-		"a repeat":                      {[]model.Run{completedOn(4, "m", 28), completedOn(4, "m", 25)}, model.NoDoubt},
-		"the end of a memory cliff":     {[]model.Run{completedOn(16, "r", 80)}, model.NoDoubt},
-		"a small input":                 {[]model.Run{with(completedOn(4, "m", 25), 2e9)}, model.NoDoubt},
+		"a repeat":                      {[]model.Run{completedOn(4, "m", 28), completedOn(4, "m", 25)}, model.Plausible},
+		"the end of a memory cliff":     {[]model.Run{completedOn(16, "r", 80)}, model.Plausible},
+		"a small input":                 {[]model.Run{with(completedOn(4, "m", 25), 2e9)}, model.Plausible},
 		"a tiny input":                  {[]model.Run{with(completedOn(4, "m", 20), 100e6)}, model.OddInput},
-		"two tiny inputs":               {[]model.Run{with(completedOn(4, "m", 21), 150e6), with(completedOn(4, "m", 20), 100e6)}, model.NoDoubt},
+		"two tiny inputs":               {[]model.Run{with(completedOn(4, "m", 21), 150e6), with(completedOn(4, "m", 20), 100e6)}, model.Plausible},
 		"megabytes typed for gigabytes": {[]model.Run{with(completedOn(16, "m", 1500), 200e6)}, model.OddInput},
 		"terabytes typed for gigabytes": {[]model.Run{with(completedOn(16, "m", 1500), 200e12)}, model.OddInput},
-		"a huge input that takes long":  {[]model.Run{with(completedOn(16, "m", 900_000), 200e12)}, model.NoDoubt},
+		"a huge input that takes long":  {[]model.Run{with(completedOn(16, "m", 900_000), 200e12)}, model.Plausible},
 		"a lost digit on few nodes":     {[]model.Run{completedOn(4, "m", 280)}, model.TooFast},
-		"faster on fewer nodes":         {[]model.Run{completedOn(4, "m", 450)}, model.NoDoubt},
-		"fewer iterations":              {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "iterations", Number: 1})}, model.NoDoubt},
-		"another mode":                  {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "mode", Text: "delta"})}, model.NoDoubt},
-		"a GPU":                         {[]model.Run{completedOn(4, "gpu", 25)}, model.NoDoubt},
-		"an unknown machine type":       {[]model.Run{completedOn(4, "other", 25)}, model.NoDoubt},
+		"faster on fewer nodes":         {[]model.Run{completedOn(4, "m", 450)}, model.Plausible},
+		"fewer iterations":              {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "iterations", Number: 1})}, model.Plausible},
+		"another mode":                  {[]model.Run{with(completedOn(4, "m", 25), 200e9, model.Argument{Name: "mode", Text: "delta"})}, model.Plausible},
+		"a GPU":                         {[]model.Run{completedOn(4, "gpu", 25)}, model.Plausible},
+		"an unknown machine type":       {[]model.Run{completedOn(4, "other", 25)}, model.Plausible},
 		"a hang":                        {[]model.Run{completedOn(24, "m", 100_000)}, model.TooSlow},
-		"a memory cliff":                {[]model.Run{completedOn(8, "m", 100_000)}, model.NoDoubt},
-		"a peak":                        {[]model.Run{completedOn(16, "m", 1400), completedOn(16, "m", 100_000)}, model.NoDoubt},
+		"a memory cliff":                {[]model.Run{completedOn(8, "m", 100_000)}, model.Plausible},
+		"a peak":                        {[]model.Run{completedOn(16, "m", 1400), completedOn(16, "m", 100_000)}, model.Plausible},
 		"a hang on the usual input":     {[]model.Run{completedOn(16, "m", 1400), with(completedOn(16, "m", 100_000), 200e9)}, model.TooSlow},
 		"a hang beside one run":         {[]model.Run{completedOn(16, "m", 100_000)}, model.TooSlow},
 	} {
 		got := doubtsOf(slices.Concat(usual, c.last))
-		if want := append(make([]model.Doubt, len(got)-1), c.want); !slices.Equal(got, want) {
+		if want := append(make([]model.Implausibility, len(got)-1), c.want); !slices.Equal(got, want) {
 			t.Errorf("%s: doubts %v, want %v", name, got, want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestDoubtsIgnoreTheOrderAndSpareSomeRun(t *testing.T) {
 		slices.Reverse(runs)
 		reversed := doubtsOf(runs)
 		slices.Reverse(reversed)
-		if !slices.Equal(doubts, reversed) || !slices.Contains(doubts, model.NoDoubt) {
+		if !slices.Equal(doubts, reversed) || !slices.Contains(doubts, model.Plausible) {
 			t.Fatalf("%v in one order and %v in the other, for %v", doubts, reversed, runs)
 		}
 	}

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Doubt says how a completed run contradicts the other runs of its job. Such a run is not evidence
+// Implausibility says how a completed run contradicts the other runs of its job. Such a run is not evidence
 // until a repeat confirms it: it may be a smoke test, an early exit, a hang or a typing error.
-type Doubt int
+type Implausibility int
 
-// The doubts. The zero value is a plausible run.
+// The implausibilities. The zero value is a plausible run.
 const (
-	NoDoubt Doubt = iota
+	Plausible Implausibility = iota
 	TooFast
 	TooSlow
 	// OddInput is an input that is orders of magnitude from the job's usual one.
@@ -36,13 +36,13 @@ const (
 	inputExponent = 1.5
 )
 
-// Doubts examines the completed runs of one job, and returns one result for each run. resources describes
+// Implausibilities examines the completed runs of one job, and returns one result for each run. resources describes
 // one node of a machine type, and is zero if that is unknown. The order of the runs does not matter.
 //
 // A run is doubted if its runtime or its input is implausibly far from those of most of the others, and none
 // is like it. Of two runs that contradict each other, the faster or the smaller is doubted. A slow run of
 // unknown input on a size with several other runs is never doubted, because it may be the job's peak.
-func Doubts(runs []Run, resources func(machineType string) Resources) []Doubt {
+func Implausibilities(runs []Run, resources func(machineType string) Resources) []Implausibility {
 	completed, nodes := make([]timing, 0, len(runs)), map[string]Resources{}
 	for i := range runs {
 		r := &runs[i]
@@ -61,7 +61,7 @@ func Doubts(runs []Run, resources func(machineType string) Resources) []Doubt {
 	return judge(completed, len(runs))
 }
 
-// PlausibleRuns returns the runs, of any workloads, without those that [Doubts] doubts within their workload.
+// PlausibleRuns returns the runs, of any workloads, without those that [Implausibilities] doubts within their workload.
 func PlausibleRuns(runs []Run, resources func(infrastructure, machineType string) Resources) []Run {
 	byWorkload := map[string][]int{}
 	for i := range runs {
@@ -75,8 +75,8 @@ func PlausibleRuns(runs []Run, resources func(infrastructure, machineType string
 			group[k] = runs[i]
 		}
 		onInfrastructure := func(machineType string) Resources { return resources(group[0].Workload.Infrastructure, machineType) }
-		for k, doubt := range Doubts(group, onInfrastructure) {
-			doubted[indices[k]] = doubt != NoDoubt
+		for k, doubt := range Implausibilities(group, onInfrastructure) {
+			doubted[indices[k]] = doubt != Plausible
 		}
 	}
 	plausible := make([]Run, 0, len(runs))
@@ -88,7 +88,7 @@ func PlausibleRuns(runs []Run, resources func(infrastructure, machineType string
 	return plausible
 }
 
-// Plausible returns the summary without the points whose single completed run [Doubts] would doubt.
+// Plausible returns the summary without the points whose single completed run [Implausibilities] would doubt.
 // Releases up to 0.4.0 publish such points.
 func (s Summary) Plausible() Summary {
 	var completed []timing
@@ -99,7 +99,7 @@ func (s Summary) Plausible() Summary {
 	}
 	var plausible []Point
 	for i, doubt := range judge(completed, len(s.Points)) {
-		if doubt == NoDoubt {
+		if doubt == Plausible {
 			plausible = append(plausible, s.Points[i])
 		}
 	}
@@ -151,21 +151,21 @@ func newJury(timings []timing) *jury {
 const maxWitnesses = 256
 
 // judge returns n results, by the timings' indices. It overwrites the timings.
-func judge(timings []timing, n int) []Doubt {
-	out := make([]Doubt, n)
+func judge(timings []timing, n int) []Implausibility {
+	out := make([]Implausibility, n)
 	if areAlike(timings) {
 		return out
 	}
 	slices.SortFunc(timings, compareTimings)
 	// A doubted run is no witness in a later round. Fast runs are judged before slow ones, so some run always remains.
-	for _, doubt := range [...]Doubt{OddInput, TooFast, TooSlow} {
+	for _, doubt := range [...]Implausibility{OddInput, TooFast, TooSlow} {
 		j := newJury(timings)
 		for i := range timings {
 			if !timings[i].repeated && !j.confirmed(i) && j.deserves(i, doubt) {
 				out[timings[i].index] = doubt
 			}
 		}
-		timings = slices.DeleteFunc(timings, func(t timing) bool { return out[t.index] != NoDoubt })
+		timings = slices.DeleteFunc(timings, func(t timing) bool { return out[t.index] != Plausible })
 	}
 	return out
 }
@@ -202,7 +202,7 @@ func (j *jury) confirmed(i int) bool {
 }
 
 // deserves reports whether most of an even sample of the other timings support a doubt about timing i.
-func (j *jury) deserves(i int, doubt Doubt) bool {
+func (j *jury) deserves(i int, doubt Implausibility) bool {
 	t, stride := &j.timings[i], (len(j.timings)+maxWitnesses-1)/maxWitnesses
 	witnesses, contradicting := 0, 0
 	for k := 0; k < len(j.timings); k += stride {
@@ -227,7 +227,7 @@ func (j *jury) deserves(i int, doubt Doubt) bool {
 
 // contradicts reports whether another timing supports a doubt about t. A far larger input is odd only if
 // it did not take longer.
-func (t *timing) contradicts(other *timing, doubt Doubt) bool {
+func (t *timing) contradicts(other *timing, doubt Implausibility) bool {
 	if doubt == OddInput {
 		input, tookLonger := t.inputRatio(other), t.seconds*t.vcpuRatio(other) > confirmingFactor*other.seconds
 		return input < 1.0/oddInputFactor || input > oddInputFactor && !tookLonger

@@ -72,9 +72,9 @@ type Run struct {
 	Billing   Billing
 	// Trial is true for a trial of a search. It is evidence, but not the size that the job has in production.
 	Trial bool
-	// Doubt says why the run may not be comparable with the job's others, according to its source. Such
-	// a run is published only after the user's approval. The text is private, and has at most [MaxName] bytes.
-	Doubt string
+	// Doubts say why the run may not be comparable with the job's others, according to its source. Such
+	// a run is published only after the user's approval. They are private, and no part of the ID.
+	Doubts Doubts
 	// Timing says whether RuntimeSeconds covers the whole run.
 	Timing Timing
 	// LackedMemory is true if the run's source states that as the cause of its failure. It is private, and no part of the ID.
@@ -135,7 +135,7 @@ func (r Run) Validate() error {
 	if !r.Start.IsZero() && (r.Start.Year() < 1990 || r.Start.Year() > 2200) {
 		return invalid("start", "is not between the years 1990 and 2200: %s", r.Start)
 	}
-	if err := cmp.Or(validateName("origin", r.Origin), validateName("doubt", r.Doubt), validateName("GPU model", r.GPUModel)); err != nil {
+	if err := cmp.Or(validateName("origin", r.Origin), r.Doubts.Validate(), validateName("GPU model", r.GPUModel)); err != nil {
 		return err
 	}
 	if r.HasSizeWithoutGPUs() {

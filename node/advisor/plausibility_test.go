@@ -64,8 +64,8 @@ func TestFewMeasuredRunsAreImplausible(t *testing.T) {
 			for _, g := range share.GroupRuns(runs) {
 				for range max(1, subsets/size) {
 					random.Shuffle(len(g.Runs), func(i, k int) { g.Runs[i], g.Runs[k] = g.Runs[k], g.Runs[i] })
-					for _, doubt := range model.Doubts(g.Runs[:min(size, len(g.Runs))], resources) {
-						if examined++; doubt != model.NoDoubt {
+					for _, doubt := range model.Implausibilities(g.Runs[:min(size, len(g.Runs))], resources) {
+						if examined++; doubt != model.Plausible {
 							doubted++
 						}
 					}

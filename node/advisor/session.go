@@ -200,7 +200,7 @@ func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Ru
 		return model.Run{}, err
 	}
 	run := model.Run{
-		Workload: t.workload, Configuration: c, Doubt: req.GetDoubt(), Timing: model.Timing(req.GetTiming()), LackedMemory: req.GetLackedMemory(),
+		Workload: t.workload, Configuration: c, Doubts: wire.ToDoubts(req), Timing: model.Timing(req.GetTiming()), LackedMemory: req.GetLackedMemory(),
 		RuntimeSeconds: req.GetRuntimeSeconds(), Outcome: wire.ToOutcome(req.GetOutcome()), Start: a.Now().UTC(), Trial: true,
 	}
 	run.Workload.InputBytes = cmp.Or(req.GetInputBytes(), run.Workload.InputBytes)

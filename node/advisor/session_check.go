@@ -11,7 +11,6 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/versions"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -119,8 +118,8 @@ func (t *session) acceptCommand(since time.Time) {
 	t.runs, t.Reports = slices.Clone(t.runs), slices.Clone(t.Reports)
 	for _, runs := range [][]model.Run{t.runs, t.Reports} {
 		for i := range runs {
-			if r := &runs[i]; r.Doubt == doubt.ChangedCommand && !r.Start.Before(since) {
-				r.Doubt, t.Undoubted = "", append(t.Undoubted, *r)
+			if r := &runs[i]; r.Doubts.Has(model.DoubtChangedCommand) && !r.Start.Before(since) {
+				r.Doubts, t.Undoubted = r.Doubts.Without(model.DoubtChangedCommand), append(t.Undoubted, *r)
 			}
 		}
 	}

@@ -265,5 +265,5 @@ func (a *Advisor) setUncheckedAside(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return a.jobs.SetDoubt(ctx, j.Unchecked(), job.ReplacedDoubt)
+	return a.jobs.SetAside(ctx, j.Unchecked())
 }

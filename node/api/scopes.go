@@ -63,9 +63,10 @@ var procedureScopes = map[string][]Scope{
 	rpc.JobServiceDeleteJobProcedure:   {ScopeAdmin, ScopeUser},
 	rpc.JobServiceReviewTableProcedure: {ScopeAdmin, ScopeUser},
 
-	rpc.SiteServiceListClustersProcedure: {ScopeRead, ScopeUser},
-	rpc.ReviewServiceListDoubtsProcedure: {ScopeRead, ScopeUser},
-	rpc.ReviewServicePublishJobProcedure: {ScopeAdmin, ScopeUser},
+	rpc.SiteServiceListClustersProcedure:  {ScopeRead, ScopeUser},
+	rpc.ReviewServiceListDoubtsProcedure:  {ScopeRead, ScopeUser},
+	rpc.ReviewServiceConfirmRunsProcedure: {ScopeAdmin, ScopeUser},
+	rpc.ReviewServicePublishJobProcedure:  {ScopeAdmin, ScopeUser},
 
 	rpc.TuneServiceListTuningsProcedure:           {ScopeRead, ScopeUser},
 	rpc.TuneServiceGetTuningProcedure:             {ScopeRead, ScopeUser},

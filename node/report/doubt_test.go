@@ -4,22 +4,23 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 func TestDoubtsAreWordedFromTheirValues(t *testing.T) {
 	for _, c := range []struct {
-		reason          doubt.Reason
+		reason          model.DoubtReason
 		assumesCores    bool
 		public, private string
 	}{
-		{doubt.ReasonGuessedReading, false, "Importing the table again", ""},
-		{doubt.ReasonGuessedReading, true, "Importing the table again", "For j, " + doubt.AssumedCores + "."},
-		{doubt.ReasonOnlyMeasured, false, "private, because they were measured while", ""},
-		{doubt.ReasonAdoptedLabels, false, "held from publication", ""},
-		{doubt.ReasonMixedGPUs, false, "To keep the models apart", "To keep the models apart"},
-		{doubt.ReasonOther, false, "If they are right", "If they are right"},
+		{model.DoubtGuessedReading, false, "Importing the table again", ""},
+		{model.DoubtGuessedReading, true, "Importing the table again", "For j, " + doubt.AssumedCores + "."},
+		{model.DoubtOnlyMeasured, false, "private, because they were measured while", ""},
+		{model.DoubtAdoptedLabels, false, "held from publication", ""},
+		{model.DoubtMixedGPUs, false, "To keep the models apart", "To keep the models apart"},
+		{"other", false, "If they are right", "If they are right"},
 	} {
 		d := &karasuv1.Doubt{Job: "j", Finding: "some text", Reason: string(c.reason), AssumesCores: c.assumesCores}
 		public, private := strings.Join(DescribeDoubts([]*karasuv1.Doubt{d}), ""), strings.Join(DescribeOwnDoubts([]*karasuv1.Doubt{d}), "")

@@ -37,10 +37,6 @@ type invocation struct {
 	HidesSlurm bool
 }
 
-// queueInRuntime is the note on a run of a command that hides a Slurm job.
-const queueInRuntime = "the command's time includes the wait in Slurm's queue; " +
-	"put sbatch, srun or salloc directly after --, or write the job's runtime to $" + runtimeVariable
-
 func (j *Job) parse() command {
 	prefix, program := splitPrefix(j.Command)
 	getenv := func(name string) string {

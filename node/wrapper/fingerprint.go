@@ -10,18 +10,11 @@ import (
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/platform/slurm"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // maxScriptBytes bounds what is read of one script.
 const maxScriptBytes = 4 << 20
-
-// ChangedCommandDoubt is the doubt about a trial whose [Launcher.Fingerprint] differs from that of its search.
-const ChangedCommandDoubt = doubt.ChangedCommand
-
-// SuspectedCrashDoubt is the doubt about a trial that has succeeded with unexplained errors.
-const SuspectedCrashDoubt = doubt.SuspectedCrash
 
 // Fingerprint changes with what the command does: with its words, and with the scripts that they name.
 func (l *Launcher) Fingerprint() string {

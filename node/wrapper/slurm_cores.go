@@ -2,8 +2,8 @@ package wrapper
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
@@ -31,14 +31,14 @@ func (c *slurmCommand) memoryOfTrial(scaled *slurm.Command, layout slurm.Layout,
 	return scaled.MemoryWithinCPUs(layout.FewestNodes(size), c.site.sizing.knownAllowance())
 }
 
-// doubtOfAddedCPUs returns "" unless a trial got further threads all the same, as from a hidden limit or a site's plugin.
-func doubtOfAddedCPUs(r *slurm.Record, layout slurm.Layout, size int) string {
+// doubtOfAddedCPUs returns none unless a trial got further threads all the same, as from a hidden limit or a site's plugin.
+func doubtOfAddedCPUs(r *slurm.Record, layout slurm.Layout, size int) model.Doubt {
 	asked := layout.CPUs
 	if layout.Unit == slurm.Core {
 		asked *= size
 	}
 	if gotAnotherCore := r.CPUsPerTask >= asked+max(layout.Threads, 1); !gotAnotherCore || !usesAddedCPUs(layout) {
-		return ""
+		return model.Doubt{}
 	}
-	return fmt.Sprintf("Slurm gave a trial %d CPUs per task instead of %d, as it does to cover a job's memory; ask for less memory, or list larger sizes with --nodes", r.CPUsPerTask, asked)
+	return model.Doubt{Reason: model.DoubtAddedCPUs, Count: r.CPUsPerTask, Asked: asked}
 }

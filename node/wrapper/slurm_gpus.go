@@ -13,9 +13,6 @@ import (
 // In a partition with several types of GPU, each is a machine type, and a run counts for the one that it got.
 // Nothing in this file changes the type that a job asks for; only a comparison does (slurm_gpu_comparison.go).
 
-// OtherGPUsDoubt is the doubt about a trial that got another model of GPU than the earlier ones of its search.
-const OtherGPUsDoubt = "the trials ran on different models of GPU; name one, as in --gres=gpu:MODEL:1"
-
 // withGPUs returns those nodes of a partition that have a type of GPU, if they are a machine type, and else the partition.
 func (s Site) withGPUs(p catalog.Partition, gpuType string) catalog.Partition {
 	if nodes, isMachineType := s.partition(catalog.GPUNodeName(p.Name, gpuType)); isMachineType && nodes.Parent == p.Name {

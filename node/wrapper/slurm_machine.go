@@ -2,12 +2,10 @@ package wrapper
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform/slurm"
-	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -114,16 +112,15 @@ func (l *Launcher) AsAllocated(end Ending, size int) (*Launcher, error) {
 	return l.At(site)
 }
 
-// Doubt returns why a trial may not count for its configuration, as for [model.Run.Doubt], or "".
-func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
+// Doubt returns why a trial may not count for its configuration, if there is a reason.
+func (l *Launcher) Doubt(end Ending, asked model.Configuration) model.Doubt {
 	if l.HidesSlurm && !l.Trusted() && end.StatedSeconds == 0 {
-		return queueInRuntime
+		return model.Doubt{Reason: model.DoubtQueueInRuntime}
 	}
 	c, onSlurm := l.command.(*slurmCommand)
 	if !onSlurm || !end.hasAllocation() {
-		return ""
+		return model.Doubt{}
 	}
-	const oneKind = "; keep the job on one kind of node, as with --constraint"
 	got := c.allocated(end.Slurm, c.layoutFor(asked.MachineType), asked.ScaleOut)
 	node, part := c.site.nodeOf(asked.MachineType)
 	_, isPartition := c.site.partition(slurm.PartitionOf(node))
@@ -133,12 +130,12 @@ func (l *Launcher) Doubt(end Ending, asked model.Configuration) string {
 	gotMore := got.Layout.Unit == slurm.Node && part.CPUs > 0 && cpus > part.CPUs
 	switch {
 	case end.Slurm.Node.Mixed && (node.Parent == "" || end.Slurm.GPUModel != node.GPUType):
-		return "a trial ran on several kinds of node" + oneKind
+		return model.Doubt{Reason: model.DoubtMixedNodes}
 	case strings.EqualFold(got.MachineType, asked.MachineType):
 	case isPartition && !node.Alike(got.Node), isLargerHiddenNode:
-		return fmt.Sprintf("a trial of %s ran on %s%s", asked.MachineType, got.MachineType, oneKind)
+		return model.Doubt{Reason: model.DoubtOtherNode, Subject: asked.MachineType, Other: got.MachineType}
 	case gotLess, gotMore:
-		return fmt.Sprintf("a trial of %s got %s for each; make the job's tasks per node fit that machine type, or start again without it", asked.MachineType, report.Counted(cpus, "CPU"))
+		return model.Doubt{Reason: model.DoubtOtherCPUs, Subject: asked.MachineType, Count: cpus}
 	}
 	if got.Layout.Unit == slurm.Task && !l.Provisional() { // the trial asked for the CPUs of its machine type, and not of the script
 		got.Layout.CPUs = cmp.Or(part.CPUs, got.Layout.CPUs)

@@ -2,13 +2,11 @@ package wrapper
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform/slurm"
-	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 )
 
 const (
@@ -66,8 +64,8 @@ func (l *Launcher) WithWorkerPerGPU() *Launcher {
 	return &known
 }
 
-// DoubtAmong compares the completed trials of a Slurm job on one machine type, and returns a doubt or "".
-func (l *Launcher) DoubtAmong(trials []SizedEnding) string {
+// DoubtAmong compares the completed trials of a Slurm job on one machine type, and returns their doubt, if any.
+func (l *Launcher) DoubtAmong(trials []SizedEnding) model.Doubt {
 	s := series{layout: slurm.Layout{Unit: slurm.Node}, ownSize: l.Own.ScaleOut, hasWorkerPerGPU: l.hasWorkerPerGPU}
 	s.trials = slices.DeleteFunc(slices.Clone(trials), func(t SizedEnding) bool { return t.Slurm == nil })
 	slices.SortStableFunc(s.trials, func(a, b SizedEnding) int { return a.Size - b.Size })
@@ -77,7 +75,7 @@ func (l *Launcher) DoubtAmong(trials []SizedEnding) string {
 	if c, onSlurm := l.command.(*slurmCommand); onSlurm && !c.hasNodes() {
 		s.statedCPUsPerNode = c.own.StatedCPUsPerNode()
 	}
-	return cmp.Or(s.fault(), s.doubtOfUsage())
+	return cmp.Or(s.fault(), model.Doubt{Reason: s.doubtOfUsage()})
 }
 
 // steps returns those from each trial to each on a larger size.
@@ -92,36 +90,36 @@ func (s series) steps() (steps []sizeStep) {
 	return steps
 }
 
-// fault describes the first sign of a mistake in the job, or returns "".
-func (s series) fault() string {
+// fault returns the first sign of a mistake in the job, if any.
+func (s series) fault() model.Doubt {
 	for _, step := range s.steps() {
 		a, b := step.from.Slurm, step.to.Slurm
 		switch {
 		case a.GPUModel != "" && b.GPUModel != "" && a.GPUModel != b.GPUModel:
-			return OtherGPUsDoubt
+			return model.Doubt{Reason: model.DoubtTrialGPUs}
 		case s.hasFixedTasks(step):
-			return fmt.Sprintf("the job's longest step has %s on any size; state the ranks with #SBATCH --ntasks-per-node or --ntasks, and give srun no number", report.Counted(a.Tasks, "task"))
+			return model.Doubt{Reason: model.DoubtFixedTasks, Count: a.Tasks}
 		case s.differsByRounding(step):
-			return fmt.Sprintf("the first sizes differ by only a second, as they would if the program failed without an exit code below the script's own size, %d", s.ownSize)
+			return model.Doubt{Reason: model.DoubtEqualFirstSizes, Count: s.ownSize}
 		case !s.isUnexplainedPlateau(step):
 		case s.addsIdleNode(step):
-			return fmt.Sprintf("a second node does not change the runtime, so the program may use only one; list sizes within a node with --unit %s and --nodes", s.layout.Unit)
+			return model.Doubt{Reason: model.DoubtIdleNode, Subject: string(s.layout.Unit)}
 		case s.beginsAtOwnSize(step):
-			return fmt.Sprintf("the runtime stops changing exactly at the script's own size, %d, as it would if the script fixed that number of threads, ranks or GPUs", s.ownSize)
+			return model.Doubt{Reason: model.DoubtPlateauAtOwnSize, Count: s.ownSize}
 		}
 	}
-	return ""
+	return model.Doubt{}
 }
 
 // doubtOfUsage returns why the trials could mislead a peer although they hold for the job itself, or "".
-func (s series) doubtOfUsage() string {
+func (s series) doubtOfUsage() model.DoubtReason {
 	switch {
 	case slices.ContainsFunc(s.trials, s.leavesCoresIdle):
-		return doubt.IdleCores
+		return model.DoubtIdleCores
 	case slices.ContainsFunc(s.steps(), s.mayUseOneGPU):
-		return doubt.UnprovenGPUs
+		return model.DoubtUnprovenGPUs
 	case slices.ContainsFunc(s.steps(), s.isIdlePlateau):
-		return doubt.IdlePlateau
+		return model.DoubtIdlePlateau
 	}
 	return ""
 }

@@ -22,7 +22,7 @@ func TestOnlyAnAbruptPlateauIsDoubted(t *testing.T) {
 				seconds := serial + 1/used + communication*used
 				trials = append(trials, SizedEnding{Ending{StatedSeconds: seconds, Slurm: &slurm.Record{Nodes: 1}}, 1 << doublings})
 			}
-			if doubt := l.DoubtAmong(trials); (doubt != "") != doubtful {
+			if doubt := l.DoubtAmong(trials).Key(); (doubt != "") != doubtful {
 				t.Fatalf("%d threads, serial share %g, communication %g: the doubt is %q", threads, serial, communication, doubt)
 			}
 		}
@@ -37,7 +37,7 @@ func TestMoreTasksExplainAPlateauExceptOnGPUs(t *testing.T) {
 		for size, seconds := range map[int]float64{2: 14, 4: 13, 8: 7} {
 			trials = append(trials, SizedEnding{Ending{WallSeconds: seconds, Slurm: &slurm.Record{Nodes: 1, Tasks: size, TaskNodes: 1}}, size})
 		}
-		if doubt := l.DoubtAmong(trials); (doubt != "") != doubtful {
+		if doubt := l.DoubtAmong(trials).Key(); (doubt != "") != doubtful {
 			t.Errorf("%s: the doubt is %q", unit, doubt)
 		}
 	}
@@ -50,7 +50,7 @@ func TestAnIdleSecondNodeIsDoubtedHoweverTheJobScaled(t *testing.T) {
 	for size, seconds := range map[int]float64{1: 60, 2: 49, 4: 43, 8: 43} {
 		trials = append(trials, SizedEnding{Ending{WallSeconds: seconds, Slurm: &slurm.Record{Nodes: (size + 3) / 4}}, size})
 	}
-	if doubt := l.DoubtAmong(trials); !strings.Contains(doubt, "a second node") {
+	if doubt := l.DoubtAmong(trials).Key(); !strings.Contains(doubt, "a second node") {
 		t.Errorf("the doubt is %q", doubt)
 	}
 }
@@ -60,7 +60,7 @@ func TestOneSecondIsNoSpeedUp(t *testing.T) {
 	l.Own.ScaleOut = 4
 	for first, doubtful := range map[float64]bool{4: true, 6: false} {
 		trials := []SizedEnding{{Ending{WallSeconds: first, Slurm: &slurm.Record{}}, 1}, {Ending{WallSeconds: 3, Slurm: &slurm.Record{}}, 2}}
-		if doubt := l.DoubtAmong(trials); (doubt != "") != doubtful {
+		if doubt := l.DoubtAmong(trials).Key(); (doubt != "") != doubtful {
 			t.Errorf("%g s and then 3 s: the doubt is %q", first, doubt)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform/slurm"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 )
 
 func launcherWith(layout slurm.Layout) *Launcher {
@@ -22,7 +22,7 @@ func TestCPUTimeDecidesOnAPlateau(t *testing.T) {
 	l := launcherWith(slurm.Layout{Unit: slurm.Core, CPUs: 1})
 	for range 200 {
 		serial, knee := 0.3*random.Float64(), 2+random.IntN(30)
-		for threads, want := range map[int]string{knee: doubt.IdlePlateau, 64: ""} {
+		for threads, want := range map[int]string{knee: string(model.DoubtIdlePlateau), 64: ""} {
 			var trials []SizedEnding
 			for _, doublings := range random.Perm(7) {
 				size := 1 << doublings
@@ -30,7 +30,7 @@ func TestCPUTimeDecidesOnAPlateau(t *testing.T) {
 				record := &slurm.Record{Nodes: 1, CPUs: size, CPUSeconds: seconds * float64(min(size, threads))}
 				trials = append(trials, SizedEnding{Ending{WallSeconds: seconds, Slurm: record}, size})
 			}
-			if got := l.DoubtAmong(trials); got != want {
+			if got := l.DoubtAmong(trials).Key(); got != want {
 				t.Fatalf("%d threads, knee %d, serial share %g: got %q, want %q", threads, knee, serial, got, want)
 			}
 		}
@@ -63,12 +63,12 @@ func TestIdleCoresOfAWholeNode(t *testing.T) {
 
 func TestOneTaskMustShowThatItUsesSeveralGPUs(t *testing.T) {
 	l := launcherWith(slurm.Layout{Unit: slurm.GPU, GPUs: 1, OneNode: true})
-	for second, want := range map[slurm.Record]string{{CPUs: 8}: doubt.UnprovenGPUs, {CPUs: 8, BusyGPUs: 1}: doubt.UnprovenGPUs, {CPUs: 8, BusyGPUs: 1.7}: "", {CPUs: 4}: ""} {
+	for second, want := range map[slurm.Record]string{{CPUs: 8}: string(model.DoubtUnprovenGPUs), {CPUs: 8, BusyGPUs: 1}: string(model.DoubtUnprovenGPUs), {CPUs: 8, BusyGPUs: 1.7}: "", {CPUs: 4}: ""} {
 		trials := []SizedEnding{{Ending{WallSeconds: 100, Slurm: &slurm.Record{CPUs: 4}}, 1}, {Ending{WallSeconds: 60, Slurm: &second}, 2}}
-		if got := l.DoubtAmong(trials); got != want {
+		if got := l.DoubtAmong(trials).Key(); got != want {
 			t.Errorf("%+v: got %q, want %q", second, got, want)
 		}
-		if got := l.WithWorkerPerGPU().DoubtAmong(trials); (got != "") != (second.BusyGPUs == 1) {
+		if got := l.WithWorkerPerGPU().DoubtAmong(trials).Key(); (got != "") != (second.BusyGPUs == 1) {
 			t.Errorf("%+v: got %q, but only a record of idle GPUs outweighs the job's own evidence", second, got)
 		}
 	}
@@ -84,7 +84,7 @@ func TestRanksThatAreFixedAtTheScriptsSize(t *testing.T) {
 				record := &slurm.Record{Nodes: nodes, Tasks: nodes, TaskNodes: nodes}
 				trials = append(trials, SizedEnding{Ending{WallSeconds: 60 + 540/float64(min(size, own)), Slurm: record}, size})
 			}
-			if got := launcherWith(slurm.Layout{Unit: unit, Own: own}).DoubtAmong(trials); !strings.Contains(got, fmt.Sprintf("own size, %d,", own)) {
+			if got := launcherWith(slurm.Layout{Unit: unit, Own: own}).DoubtAmong(trials).Key(); !strings.Contains(got, fmt.Sprintf("own size, %d,", own)) {
 				t.Errorf("%d of the unit %s: the doubt is %q", own, unit, got)
 			}
 		}

@@ -376,7 +376,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	case detached:
 		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, "the command does not return the job's result"
 	case call.HidesSlurm && r.GetBilledSeconds() == 0 && !j.trusted():
-		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, queueInRuntime
+		r.Result, r.Note = karasuv1.RunResult_RUN_RESULT_UNKNOWN, model.Doubt{Reason: model.DoubtQueueInRuntime}.String()
 	}
 	j.addDigests(a, end)
 	j.addUsage(ctx, a, end)

@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -29,7 +28,7 @@ type Staged struct {
 
 	buffer  spill.Buffer
 	omitted map[string]bool
-	doubts  map[string]string
+	doubts  map[string]model.Doubt
 }
 
 // Stage reads a source and calls each for every distinct run. An error is about the source as
@@ -87,8 +86,8 @@ func (s *Staged) Omit(id string) {
 	}
 }
 
-// Doubt gives the runs of some jobs a [model.Run.Doubt], unless they have one. The keys are the jobs.
-func (s *Staged) Doubt(doubts map[string]string) { s.doubts = doubts }
+// Doubt gives the runs of some jobs a further doubt. The keys are the jobs.
+func (s *Staged) Doubt(doubts map[string]model.Doubt) { s.doubts = doubts }
 
 // All yields the distinct runs in the source's order. An error ends the sequence.
 func (s *Staged) All() iter.Seq2[*karasuv1.Run, error] {
@@ -100,7 +99,9 @@ func (s *Staged) All() iter.Seq2[*karasuv1.Run, error] {
 			if err == nil && s.omitted[run.GetId()] {
 				continue
 			}
-			run.Doubt = cmp.Or(run.GetDoubt(), s.doubts[run.GetWorkload().GetJob()])
+			if doubt := s.doubts[run.GetWorkload().GetJob()]; doubt.Exists() {
+				run.Doubts = wire.FromDoubts(wire.ToDoubts(run).With(doubt))
+			}
 			if !yield(run, err) || err != nil {
 				return
 			}

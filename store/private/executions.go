@@ -287,7 +287,7 @@ func place(t *indexTxn, id []byte, head *karasuv1.StoredExecution, name Namer, o
 	clean[0].Trial = clean[0].Trial || old != nil && old.Trial
 	if old != nil {
 		clean[0].Timing = inheritedTiming(old, &clean[0])
-		clean[0].Doubt = inheritedDoubt(old, &clean[0])
+		clean[0].Doubts = inheritedDoubts(old, &clean[0])
 	}
 	out.Run, head.Run = &clean[0], true
 	if old != nil && sameRun(*old, clean[0]) {

@@ -180,7 +180,7 @@ func indexKeys(w workloadID, r model.Run, id []byte) (byWorkload, byTime []byte)
 func inlineRun(r model.Run) ([]byte, error) {
 	r.Workload = model.Workload{InputBytes: r.Workload.InputBytes, Arguments: r.Workload.Arguments}
 	m := wire.FromRun(r)
-	m.Id = ""
+	m.Id, m.Doubt = "", ""
 	value, err := marshal(m)
 	if len(value) > maxInlineRun {
 		return nil, err

@@ -69,13 +69,16 @@ func (t *indexTxn) noteLoan(own, lent model.Run, kind Loan) {
 	own.Workload.Dataset, lent.Workload.Dataset = "", ""
 	loan := &karasuv1.StoredLoan{
 		Own: wire.FromLabels(own.Workload, own.Configuration.MachineType), Borrowed: wire.FromLabels(lent.Workload, lent.Configuration.MachineType),
-		OwnDoubt: own.Doubt, ForSearch: kind == SearchLoan,
+		ForSearch: kind == SearchLoan,
+	}
+	for _, d := range own.Doubts {
+		loan.OwnDoubts = append(loan.OwnDoubts, d.Key())
 	}
 	record, remembered := t.editRecord(lent.Workload.Job), 0
 	for _, earlier := range record.GetLoans() {
 		remembered += len(earlier.GetRuns())
 		hasSameLabels := proto.Equal(earlier.GetOwn(), loan.GetOwn()) && proto.Equal(earlier.GetBorrowed(), loan.GetBorrowed())
-		if hasSameLabels && earlier.GetOwnDoubt() == loan.GetOwnDoubt() && earlier.GetForSearch() == loan.GetForSearch() {
+		if hasSameLabels && slices.Equal(earlier.GetOwnDoubts(), loan.GetOwnDoubts()) && earlier.GetForSearch() == loan.GetForSearch() {
 			loan = earlier
 		}
 	}

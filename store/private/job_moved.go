@@ -33,13 +33,12 @@ func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
 	if !catalog.IsStandIn(r.Workload.Infrastructure, r.Configuration.MachineType) {
 		r.SizeWithoutGPUs = model.Configuration{}
 	}
-	// Confirming a table's reading ends its doubt, and must not end a contradiction.
-	hasLastingDoubt := r.Doubt != "" && !model.IsGuessedReading(r.Doubt)
 	switch {
-	case m.GetContradiction() != "" && r.Configuration != size && !hasLastingDoubt:
-		r.Doubt = m.GetContradiction()
-	case r.Workload.Topic() != before.Topic():
-		r.Doubt = cmp.Or(r.Doubt, m.GetDoubt())
+	case m.GetContradiction() != "" && r.Configuration != size:
+		// Confirming a table's reading would replace the run, and so end the contradiction.
+		r.Doubts = r.Doubts.Without(model.DoubtGuessedReading).With(model.ParseDoubt(m.GetContradiction()))
+	case r.Workload.Topic() != before.Topic() && len(r.Doubts) == 0:
+		r.Doubts = model.ParseDoubts(m.GetDoubt())
 	}
 	return r
 }

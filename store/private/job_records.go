@@ -142,7 +142,7 @@ func (d *DB) EditJob(ctx context.Context, job string, edit func(*karasuv1.Stored
 	return d.update(func(t *indexTxn) error {
 		edit(t.editRecord(model.NormalizeName(job)))
 		for _, id := range undoubted {
-			if err := amendRun(t, id, func(r *model.Run) { r.Doubt = "" }); err != nil {
+			if err := amendRun(t, id, func(r *model.Run) { r.Doubts = nil }); err != nil {
 				return err
 			}
 		}

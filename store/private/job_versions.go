@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -42,26 +41,23 @@ func (t *indexTxn) withoutVersionMark(r model.Run) model.Run {
 		return hasLabelsOf(v.GetWorkload(), r.Workload) && Precedes(&r, v)
 	}
 	if statesEarlierVersion(r) && slices.ContainsFunc(t.record(r.Workload.Job).GetVersions(), follows) {
-		r.Doubt = ""
+		r.Doubts = r.Doubts.Without(model.DoubtEarlierVersion)
 	}
 	return r
 }
 
-// inheritedDoubt returns the doubt of a run whose log is read again. A log cannot know what was decided about its run.
-func inheritedDoubt(old, r *model.Run) string {
-	if old.Doubt == job.ReplacedDoubt || old.Doubt == job.JoinedVersionsDoubt {
-		return old.Doubt
-	}
-	return r.Doubt
+// inheritedDoubts returns the doubts of a run whose log is read again. A log cannot know what was decided about its run.
+func inheritedDoubts(old, r *model.Run) model.Doubts {
+	return r.Doubts.With(old.Doubts.Find(model.DoubtReplaced, model.DoubtJoinedVersions))
 }
 
 // SetDoubts replaces the doubts of some runs, by their whole IDs. It skips IDs that no run has.
-func (d *DB) SetDoubts(ctx context.Context, doubts map[string]string) error {
+func (d *DB) SetDoubts(ctx context.Context, doubts map[string]model.Doubts) error {
 	defer d.kv.Notify()
 	for batch := range slices.Chunk(slices.Sorted(maps.Keys(doubts)), amendedPerBatch) {
 		err := d.update(func(t *indexTxn) error {
 			for _, id := range batch {
-				if err := amendRun(t, id, func(r *model.Run) { r.Doubt = doubts[id] }); err != nil {
+				if err := amendRun(t, id, func(r *model.Run) { r.Doubts = doubts[id] }); err != nil {
 					return err
 				}
 			}

@@ -121,7 +121,7 @@ func (d *DB) withoutImported(ctx context.Context, s *karasuv1.Search, reports []
 // isMeasuredAgain reports whether a search's report that resembles a stored run is a new measurement all the same.
 // That holds for the trials of earlier searches, and for all older runs of a job that may have changed.
 func (d *DB) isMeasuredAgain(s *karasuv1.Search, stored *model.Run) bool {
-	if stored.Doubt == job.ReplacedDoubt || s.GetCheck().GetRemeasurement() != nil && stored.Start.IsZero() {
+	if stored.Doubts.Has(model.DoubtReplaced) || s.GetCheck().GetRemeasurement() != nil && stored.Start.IsZero() {
 		return true
 	}
 	versions := d.jobs.get(stored.Workload.Job).GetVersions()

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -71,7 +70,7 @@ func mayAmend(r model.Run) bool {
 	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || statesBill(r) || statesEarlierVersion(r)
 }
 
-func statesEarlierVersion(r model.Run) bool { return r.Doubt == job.EarlierVersionDoubt }
+func statesEarlierVersion(r model.Run) bool { return r.Doubts.Has(model.DoubtEarlierVersion) }
 
 // statesBill reports whether a row of a table says more of its cost than its size does.
 func statesBill(r model.Run) bool {
@@ -85,14 +84,14 @@ func amendFrom(stored *model.Run, r model.Run) {
 	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
 	stored.GPUModel = cmp.Or(r.GPUModel, stored.GPUModel)
 	if statesEarlierVersion(r) {
-		stored.Doubt = cmp.Or(stored.Doubt, r.Doubt)
+		stored.Doubts = stored.Doubts.Or(model.DoubtEarlierVersion)
 	}
 	if !statesBill(r) {
 		return
 	}
 	stored.Billing = cmp.Or(stored.Billing, r.Billing)
 	if stored.HeldShare == 0 && r.HeldShare > 0 {
-		stored.HeldShare, stored.Doubt = r.HeldShare, cmp.Or(stored.Doubt, r.Doubt)
+		stored.HeldShare, stored.Doubts = r.HeldShare, stored.Doubts.With(r.Doubts...)
 	}
 }
 
@@ -136,7 +135,7 @@ func insertRun(t *indexTxn, r model.Run) (isNew bool, _ error) {
 
 // setRun writes a run without indexing it. It clears the message's ID, which the key holds.
 func (t *indexTxn) setRun(id []byte, m *karasuv1.Run) error {
-	m.Id = ""
+	m.Id, m.Doubt = "", "" // both follow from the rest
 	value, err := marshal(m)
 	if err != nil {
 		return fmt.Errorf("run %x: %w", id, err)

@@ -31,13 +31,16 @@ func FromRun(r model.Run) *karasuv1.Run {
 		AutoNamed:       r.AutoNamed,
 		Billing:         fromBilling(r.Billing),
 		Trial:           r.Trial,
-		Doubt:           r.Doubt,
+		Doubts:          FromDoubts(r.Doubts),
 		Timing:          karasuv1.Timing(r.Timing),
 		LackedMemory:    r.LackedMemory,
 		Allocation:      fromAllocation(r.Allocation),
 	}
 	if r.TimeLimitSeconds > 0 {
 		m.TimeLimitSeconds = new(r.TimeLimitSeconds)
+	}
+	if len(r.Doubts) > 0 {
+		m.Doubt = r.Doubts[0].Key()
 	}
 	if r.GPUModel != "" {
 		m.GpuModel = new(r.GPUModel)
@@ -86,7 +89,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Workload: w, Configuration: c, RuntimeSeconds: m.GetRuntimeSeconds(),
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
-		Trial: m.GetTrial(), Doubt: m.GetDoubt(), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
+		Trial: m.GetTrial(), Doubts: ToDoubts(m), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
 		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: toAllocation(m.GetAllocation()),
 	}
 	if size := m.GetSizeWithoutGpus(); size != nil {

@@ -52,7 +52,7 @@ var (
 	userReads = []userRequest{
 		{"Status", `{}`}, {"ListClusters", `{}`}, {"ListTopics", `{}`}, {"ListSearches", `{}`}, {"ListTunings", `{}`},
 		{"ListWorkloads", `{}`}, {"ListWorkloads", `{"unmatched":true}`},
-		{"ListDoubts", `{}`}, {"ListDoubts", `{"jobs":["$JOB"]}`},
+		{"ListDoubts", `{}`}, {"ListDoubts", `{"jobs":["$JOB"]}`}, {"ConfirmRuns", `{"job":"$JOB"}`},
 		{"ListRuns", namesJob}, {"ListRuns", `{"id":"$ID"}`},
 		{"GetExecution", `{"origin":"$ORIGIN"}`}, {"GetExecution", `{"run_id":"$ID"}`},
 		{"GetJob", namesJob}, {"GetSearch", namesJob}, {"GetLogbook", namesJob}, {"GetTuning", namesJob},

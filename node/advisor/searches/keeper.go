@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/base/conceal"
 	"github.com/karasu-project/karasu/node/base/joblock"
 	"github.com/karasu-project/karasu/node/runs/jobs"
@@ -61,7 +60,8 @@ func (k *Keeper) Save(ctx context.Context, s *Search, runs ...model.Run) error {
 			return err
 		}
 	}
-	if err := errors.Join(k.Jobs.SetDoubt(ctx, s.Undoubted, ""), k.Jobs.SetDoubt(ctx, s.SetAside, job.ReplacedDoubt)); err != nil {
+	acceptCommand := func(own model.Doubts) model.Doubts { return own.Without(model.DoubtChangedCommand) }
+	if err := errors.Join(k.Jobs.SetDoubts(ctx, s.Undoubted, acceptCommand), k.Jobs.SetAside(ctx, s.SetAside)); err != nil {
 		return err
 	}
 	if proto.Equal(s.logbook, s.storedLogbook) {

@@ -138,7 +138,7 @@ func (e expectation) judge(r *model.Run) difference {
 	if r.Workload.IsPerUnit() {
 		margin = 0
 	}
-	isDoubted := r.Doubt != "" && !doubt.OfSource(r.Doubt).ConcernsOnlyPeers()
+	isDoubted := slices.ContainsFunc(r.Doubts, func(d model.Doubt) bool { return !doubt.OfSource(d).ConcernsOnlyPeers() })
 	endedEarly := r.Outcome == model.Timeout && r.RuntimeSeconds <= e.high
 	switch {
 	case !isMeasurement(r), isDoubted, endedEarly:

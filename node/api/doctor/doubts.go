@@ -3,8 +3,8 @@ package doctor
 import (
 	"slices"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -12,10 +12,10 @@ import (
 func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 	var held, published, unlabelled, unconfirmed []string
 	for _, d := range all {
-		switch reason := doubt.Reason(d.GetReason()); {
+		switch reason := model.DoubtReason(d.GetReason()); {
 		case d.GetPublished():
 			published = append(published, d.GetJob())
-		case reason == doubt.ReasonGuessedReading: // a table may stay private for good
+		case reason == model.DoubtGuessedReading: // a table may stay private for good
 		case !homePublishes && reason.AwaitsConfirmation():
 		case d.GetUnlabelled():
 			unlabelled = append(unlabelled, d.GetJob())

@@ -24,8 +24,8 @@ func labelsWithoutGPUs(j stored, from *karasuv1.JobLabels) *karasuv1.JobLabels {
 	return labels
 }
 
-// contradictionIn returns the doubt that a move gives to the runs whose sizes it changes, or "".
-func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt string) {
+// contradictionIn returns the doubt that a move gives to the runs whose sizes it changes, if any.
+func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt model.Doubt) {
 	gpusOn := map[model.Configuration]int{}
 	for _, r := range j.Runs {
 		moved := private.Moved(r, m)
@@ -34,7 +34,7 @@ func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt string
 		}
 		machine, _ := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType) // it has been checked
 		if gpu.Contradicts(moved.GPUModel, machine.GPUModel) {
-			return model.OtherGPUDoubt
+			return model.Doubt{Reason: model.DoubtMovedToOtherGPU}
 		}
 		if !m.GetIgnoresGpus() {
 			continue
@@ -44,7 +44,7 @@ func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) (doubt string
 			gpus = r.Configuration.ScaleOut
 		}
 		if earlier, isSeen := gpusOn[moved.Configuration]; isSeen && earlier != gpus {
-			doubt = model.MergedGPUsDoubt
+			doubt.Reason = model.DoubtMergedGPUs
 		}
 		gpusOn[moved.Configuration] = gpus
 	}

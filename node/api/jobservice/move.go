@@ -12,7 +12,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/base/users"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/optimizer/sizing/harm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -29,7 +28,7 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 		return nil
 	}
 	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
-		m.Doubt = doubt.AdoptedLabels
+		m.Doubt = model.Doubt{Reason: model.DoubtAdoptedLabels}.Key()
 	}
 	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m)); err != nil {
 		return err
@@ -37,8 +36,8 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 	if m.GetIgnoresGpus() {
 		res.IgnoresGpus = new(true)
 	}
-	if m.Contradiction = s.contradictionIn(j, m); m.GetContradiction() != "" {
-		res.Contradiction = new(m.GetContradiction())
+	if contradiction := s.contradictionIn(j, m); contradiction.Exists() {
+		m.Contradiction, res.Contradiction = contradiction.Key(), new(contradiction.String())
 	}
 	return s.Sharing.MoveJob(ctx, m)
 }

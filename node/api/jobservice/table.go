@@ -10,7 +10,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/api"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -67,8 +66,8 @@ type table struct {
 type row struct {
 	size model.Configuration
 	// isNew is false if an earlier import has stored the row, unless this one continues its sweep.
-	isNew bool
-	doubt string
+	isNew  bool
+	doubts model.Doubts
 }
 
 func (t table) has(r *model.Run) bool {
@@ -123,7 +122,7 @@ func tablesOf(name string, req *karasuv1.ReviewTableRequest) (tables []table, _ 
 		if r.Workload.Job != name {
 			return nil, api.Invalid("row %d is of another job", i+1)
 		}
-		if isOutdated := r.Doubt == job.EarlierVersionDoubt || r.Doubt == job.ReplacedDoubt; isOutdated {
+		if isOutdated := r.Doubts.Has(model.DoubtEarlierVersion, model.DoubtReplaced); isOutdated {
 			continue
 		}
 		id := r.Workload.Identity()
@@ -132,7 +131,7 @@ func tablesOf(name string, req *karasuv1.ReviewTableRequest) (tables []table, _ 
 		}
 		t, mark := &tables[positions[id]], private.RunMark(&r)
 		t.lines = append(t.lines, mark)
-		t.rows[mark] = row{r.Configuration, !slices.Contains(req.GetKnownRows(), uint32(i)), r.Doubt}
+		t.rows[mark] = row{r.Configuration, !slices.Contains(req.GetKnownRows(), uint32(i)), r.Doubts}
 	}
 	for _, t := range tables {
 		t.continueSweep()

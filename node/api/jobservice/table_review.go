@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor/versions"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
@@ -23,7 +22,7 @@ type tableEffect struct {
 	// shared are the runs of earlier versions that the current one has measured again with the same result.
 	shared []model.Run
 	// revived has the own doubts of the rows that were replaced and count again, by their IDs.
-	revived map[string]string
+	revived map[string]model.Doubts
 }
 
 // review compares a table's latest measurements with the job's other runs.
@@ -60,10 +59,10 @@ func (t table) review(j stored, now time.Time) tableEffect {
 			return replacesFigures && isOldFigure || hasOwnCurve && j.HasBorrowedLabels(r)
 		})
 	}
-	effect.revived = map[string]string{}
+	effect.revived = map[string]model.Doubts{}
 	for i := range restored {
-		if r := &restored[i]; r.Doubt == job.ReplacedDoubt {
-			effect.revived[r.ID()] = t.rows[private.RunMark(r)].doubt
+		if r := &restored[i]; r.Doubts.Has(model.DoubtReplaced) {
+			effect.revived[r.ID()] = t.rows[private.RunMark(r)].doubts
 		}
 	}
 	return effect
@@ -130,7 +129,9 @@ func (t table) restatedRows(equal, counted []model.Run) []model.Run {
 }
 
 // hasOlderFigure reports whether a row's run counted in some version before this import.
-func (t table) hasOlderFigure(r *model.Run) bool { return !t.adds(r) && r.Doubt != job.ReplacedDoubt }
+func (t table) hasOlderFigure(r *model.Run) bool {
+	return !t.adds(r) && !r.Doubts.Has(model.DoubtReplaced)
+}
 
 func byMark(runs []model.Run) map[uint64]*model.Run {
 	marked := make(map[uint64]*model.Run, len(runs))
@@ -151,7 +152,7 @@ func (t table) divide(counted, restored, equal []model.Run) (rows, others []mode
 	rows, others = partition(counted, t.has)
 	rows = slices.Concat(restored, rows)
 	for i := range restored {
-		rows[i].Doubt = t.rows[private.RunMark(&rows[i])].doubt
+		rows[i].Doubts = t.rows[private.RunMark(&rows[i])].doubts
 	}
 	missing, _ := partition(equal, func(r *model.Run) bool { return !isMeasuredIn(rows, r) })
 	return slices.Concat(missing, rows), others

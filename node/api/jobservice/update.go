@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor/versions"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/runs/jobs"
@@ -140,8 +139,8 @@ func (s Service) undoVersion(ctx context.Context, j jobs.Job, w model.Workload) 
 	joined := j.Undone(w).RunsOf(w)
 	later, earlier := partition(joined, func(r *model.Run) bool { return counted[r.ID()] })
 	if versions.Disagree(earlier, later) {
-		undoubted, _ := partition(joined, func(r *model.Run) bool { return r.Doubt == "" })
-		if err := s.loader().SetDoubt(ctx, undoubted, job.JoinedVersionsDoubt); err != nil {
+		markJoined := func(own model.Doubts) model.Doubts { return own.Or(model.DoubtJoinedVersions) }
+		if err := s.loader().SetDoubts(ctx, joined, markJoined); err != nil {
 			return err
 		}
 	}

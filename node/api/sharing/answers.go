@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -42,7 +41,7 @@ func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.Begin
 	if begun.GetState() != string(search.TuningBaseline) {
 		return
 	}
-	isAboutRuns := func(d *karasuv1.Doubt) bool { return !doubt.Reason(d.GetReason()).AwaitsConfirmation() }
+	isAboutRuns := func(d *karasuv1.Doubt) bool { return !model.DoubtReason(d.GetReason()).AwaitsConfirmation() }
 	if doubts, err := s.Doubts(ctx, job); err == nil && slices.ContainsFunc(doubts, isAboutRuns) {
 		begun.Reason += "; the job's runs are in doubt, and karasu recommend says why"
 	}

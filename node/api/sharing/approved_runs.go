@@ -53,24 +53,26 @@ func (r runtimes) sample() runtimes {
 	return out
 }
 
-// lacks counts those of some runtimes that a configuration does not have.
-func (r runtimes) lacks(size string, seconds []float64) (n int) {
+// countMissing counts those of some runtimes that others do not have.
+func countMissing(seconds, others []float64) (n int) {
 	for _, s := range seconds {
-		if !slices.ContainsFunc(r[size], func(has float64) bool { return max(s, has) <= sameRuntimeFactor*min(s, has) }) {
+		if !slices.ContainsFunc(others, func(has float64) bool { return max(s, has) <= sameRuntimeFactor*min(s, has) }) {
 			n++
 		}
 	}
 	return n
 }
 
+func hasLostHalf(then, now []float64) bool { return 2*countMissing(then, now) >= len(then) }
+
 // areReplacedIn reports whether some configuration has lost at least half of its runtimes, and there are new ones.
 func (r runtimes) areReplacedIn(now runtimes) bool {
 	lost, gained := false, false
 	for size, seconds := range r {
-		lost = lost || 2*now.lacks(size, seconds) >= len(seconds)
+		lost = lost || hasLostHalf(seconds, now[size])
 	}
 	for size, seconds := range now {
-		gained = gained || r.lacks(size, seconds) > 0
+		gained = gained || countMissing(seconds, r[size]) > 0
 	}
 	return lost && gained
 }

@@ -24,7 +24,8 @@ import (
 type heldDoubt struct {
 	Kind    doubt.Kind `json:"kind"`
 	Finding string     `json:"finding"`
-	Stated  string     `json:"stated,omitempty"`
+	// Stated is the key of the doubt's source, if it has one.
+	Stated string `json:"stated,omitempty"`
 	// Program has raised the doubt. It is "" once the doubt is inherited.
 	Program string `json:"program,omitempty"`
 	// LastStart is that of the latest run that the doubt is about, in Unix seconds.
@@ -34,11 +35,11 @@ type heldDoubt struct {
 }
 
 func newHeldDoubt(d doubt.Doubt, program string, about period) heldDoubt {
-	return heldDoubt{Kind: d.Kind, Finding: d.Finding, Stated: d.Stated, Program: program, LastStart: about.Last.Unix()}
+	return heldDoubt{Kind: d.Kind, Finding: d.Finding, Stated: d.Source.Key(), Program: program, LastStart: about.Last.Unix()}
 }
 
 func (h heldDoubt) doubt() doubt.Doubt {
-	return doubt.Doubt{Kind: h.Kind, Finding: h.Finding, Stated: h.Stated}
+	return doubt.Doubt{Kind: h.Kind, Finding: h.Finding, Source: model.ParseDoubt(h.Stated)}
 }
 
 func (h heldDoubt) isInherited() bool { return h.Program == "" }
@@ -155,12 +156,12 @@ func (h *doubtHolds) follow(w model.Workload, r review, c consent) (all findings
 	var raised []heldDoubt
 	for _, d := range r.Doubts {
 		raised = append(raised, newHeldDoubt(d, h.program, r.Counted))
-		all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced})
+		all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, exempt: r.Exempt.From(d.Kind)})
 	}
 	// An inherited doubt without runs stays stored, because the runs of an earlier version may count again.
 	for _, old := range inherited {
 		if d := old.doubt(); !isRaised(old) && old.isAboutAnyOf(r.Counted) {
-			all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, inherited: true})
+			all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, inherited: true, exempt: r.Exempt.From(d.Kind)})
 		}
 	}
 	if r.Revision == h.db.Revision(w) { // a slow caller must not undo what a later review has stored

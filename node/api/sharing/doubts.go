@@ -27,6 +27,8 @@ type finding struct {
 	replaced bool
 	// inherited is true if only an earlier release has raised the doubt.
 	inherited bool
+	// exempt are the sizes from which the job may move despite the doubt.
+	exempt []string
 }
 
 type findings []finding
@@ -118,20 +120,33 @@ func (s *Service) findingsOf(ctx context.Context, jobs ...string) (findings, err
 }
 
 // Doubts returns those that hold the named jobs, or without names any job.
-func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.Doubt, _ error) {
+func (s *Service) Doubts(ctx context.Context, jobs ...string) ([]*karasuv1.Doubt, error) {
 	all, err := s.findingsOf(ctx, jobs...)
 	if err != nil {
 		return nil, err
 	}
-	published := s.newPublishedCurves()
-	for _, f := range all.open() {
+	return s.messagesOf(ctx, all.open())
+}
+
+func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv1.Doubt, _ error) {
+	published, confirmed := s.newPublishedCurves(), map[string][]string{}
+	for _, f := range open {
+		job := f.workload.Job
+		if _, isKnown := confirmed[job]; !isKnown {
+			keys, err := s.confirmedDoubts(ctx, job)
+			if err != nil {
+				return nil, err
+			}
+			confirmed[job] = keys
+		}
 		curve, err := published.of(f.workload)
 		if err != nil {
 			return nil, err
 		}
 		m := doubtMessage(f.workload, f.Doubt)
+		m.Confirmed, m.ExemptSizes = slices.Contains(confirmed[job], f.Key()), f.exempt
 		m.Published = len(curve.sizes) > 0 && !f.replaced
-		m.AssumesCores = f.workload.Infrastructure == model.Unlabelled && f.Reason() == doubt.ReasonGuessedReading && !s.hasKnownUnit(ctx, f.workload)
+		m.AssumesCores = f.workload.Infrastructure == model.Unlabelled && f.Reason() == model.DoubtGuessedReading && !s.hasKnownUnit(ctx, f.workload)
 		if f.workload.Dataset != "" && !f.workload.IsPerUnit() {
 			m.Finding += fmt.Sprintf(" (dataset %q)", model.Clip(f.workload.Dataset))
 		}
@@ -147,8 +162,12 @@ func (s *Service) Doubts(ctx context.Context, jobs ...string) (out []*karasuv1.D
 }
 
 func doubtMessage(w model.Workload, d doubt.Doubt) *karasuv1.Doubt {
+	reason := d.Reason()
+	if reason == "" || reason == model.DoubtStated {
+		reason = "other"
+	}
 	return &karasuv1.Doubt{
-		Job: w.Job, Kind: string(d.Kind), Reason: string(d.Reason()), Finding: d.Finding, Causes: d.Kind.Causes(), Remedy: d.Reason().Remedy(),
+		Job: w.Job, Kind: string(d.Kind), Reason: string(reason), Finding: d.Finding, Causes: d.Kind.Causes(), Remedy: d.Remedy(),
 		Provisional: d.Provisional, ConcernsOnlyPeers: d.ConcernsOnlyPeers(), Unlabelled: !w.Topic().IsLabelled(),
 	}
 }

@@ -208,9 +208,10 @@ func (s *Service) formerHoldsOf(ctx context.Context, c private.WorkloadCount, wa
 // hasDecision reports whether there is a decision on any doubt that a former rule can raise about a workload.
 func hasDecision(w model.Workload, runs []model.Run, decisions map[string]private.Decision) bool {
 	isDecided := func(d doubt.Doubt) bool { return decisions[d.ID(w)] != private.Undecided }
+	isSourceDecided := func(source model.Doubt) bool { return isDecided(doubt.OfSource(source)) }
 	curveKinds := []doubt.Kind{doubt.Flat, doubt.Superlinear, doubt.Jump, doubt.OneSize, doubt.Unfinished}
 	return slices.ContainsFunc(curveKinds, func(k doubt.Kind) bool { return isDecided(doubt.Doubt{Kind: k}) }) ||
-		slices.ContainsFunc(runs, func(r model.Run) bool { return r.Doubt != "" && isDecided(doubt.OfSource(r.Doubt)) })
+		slices.ContainsFunc(runs, func(r model.Run) bool { return slices.ContainsFunc(r.Doubts, isSourceDecided) })
 }
 
 // MigrateApprovals gives each approval of release 0.7.0, which noted no runs, the present ones. It must follow [Service.MigrateHolds].

@@ -127,7 +127,7 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	}
 	kept := slices.DeleteFunc(share.GroupRuns(runs)[0].Runs, func(r model.Run) bool {
 		isDoubted := slices.ContainsFunc(open, func(f finding) bool {
-			statesIt := r.Doubt != "" && f.Stated == r.Doubt
+			statesIt := slices.Contains(r.Doubts, f.Source)
 			isPartOfMix := r.GPUModel != "" && f.Kind == doubt.MixedGPUs
 			return statesIt || isPartOfMix
 		})
@@ -137,11 +137,11 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	if slices.ContainsFunc(open, func(f finding) bool { return f.Kind == doubt.Inverted }) && curve.points != nil {
 		kept, hadAgreed = s.onPublishedMachines(kept, curve.points)
 	}
-	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic()))) == 0
+	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic())))+len(doubt.OfSlowdown(curve.points)) == 0
 	isOfCurve := func(d doubt.Doubt) bool {
-		return d.Stated == "" && (d.Kind != doubt.Inverted || hadAgreed || open[0].replaced)
+		return !d.Source.Exists() && (d.Kind != doubt.Inverted || hadAgreed || open[0].replaced)
 	}
-	if (wasSound || open[0].replaced) && slices.ContainsFunc(s.check(ctx, kept), isOfCurve) { // the runs on the published sizes have changed
+	if (wasSound || open[0].replaced) && slices.ContainsFunc(s.check(ctx, kept).Doubts, isOfCurve) { // the runs on the published sizes have changed
 		return nil, nil
 	}
 	return kept, nil

@@ -25,8 +25,11 @@ func (s *Service) doubtsFor(ctx context.Context, job string, response any) (out 
 			trials = append(trials, r)
 		}
 	}
-	for _, d := range s.check(ctx, trials) {
-		out = append(out, doubtMessage(trials[0].Workload, d))
+	checked := s.check(ctx, trials)
+	for _, d := range checked.Doubts {
+		m := doubtMessage(trials[0].Workload, d)
+		m.ExemptSizes = checked.Exempt.From(d.Kind)
+		out = append(out, m)
 	}
 	return out, nil
 }

@@ -23,9 +23,15 @@ type review struct {
 	// Basis names everything else that the result depends on.
 	Basis    string
 	Revision uint64
-	Doubts   []doubt.Doubt
+	verdict
 	// Counted is when the runs that count were started.
 	Counted period
+}
+
+// verdict is what the present rules say about some runs of one workload.
+type verdict struct {
+	Doubts []doubt.Doubt
+	Exempt doubt.Exemptions
 	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
 	Curve *share.Curve
 }
@@ -97,8 +103,7 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 	if err != nil {
 		return review{}, err
 	}
-	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted)}
-	r.Doubts, r.Curve = s.checkWithCurve(ctx, counted)
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), verdict: s.check(ctx, counted)}
 	latest.review = r
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)
@@ -126,28 +131,26 @@ func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted
 }
 
 // check judges the runs of one workload by the curve that would be published of them.
-func (s *Service) check(ctx context.Context, runs []model.Run) []doubt.Doubt {
-	doubts, _ := s.checkWithCurve(ctx, runs)
-	return doubts
-}
-
-// checkWithCurve also returns the curve that it has judged, if that is one of all the runs.
-func (s *Service) checkWithCurve(ctx context.Context, runs []model.Run) ([]doubt.Doubt, *share.Curve) {
+func (s *Service) check(ctx context.Context, runs []model.Run) (v verdict) {
 	main := history.OneCurve(runs)
-	doubts := slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
+	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
 	named := doubt.NamedGPUsOf(main)
 	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main, named) {
-		return doubts, nil
+		return v
 	}
 	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
 	if hasSeveralScaleOuts(main) {
-		doubts = append(doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
+		v.Doubts = append(v.Doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
 	}
-	doubts = append(doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
-	if len(main) < len(runs) {
-		return doubts, nil
+	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat { // that includes a rise
+		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
 	}
-	return doubts, &measured.Curve
+	v.Doubts = append(v.Doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
+	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)
+	if len(main) == len(runs) {
+		v.Curve = &measured.Curve
+	}
+	return v
 }
 
 func hasSeveralScaleOuts(runs []model.Run) bool {

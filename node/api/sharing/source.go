@@ -1,7 +1,6 @@
 package sharing
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +29,7 @@ func reasonUnlabelled(job string) string {
 }
 
 func reasonDoubtful(f finding) string {
-	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", cmp.Or(f.Reason().Wording(), f.Finding), terminal.ShellWord(f.workload.Job))
+	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", f.Finding, terminal.ShellWord(f.workload.Job))
 }
 
 // errRunsChanged ends an update whose runs are no longer those that were checked.

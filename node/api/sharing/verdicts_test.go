@@ -54,7 +54,7 @@ var lives = map[history.Verdict]func(*life){
 		l.steps[4].beginsVersion = true
 	},
 	history.Replaced: func(l *life) {
-		l.runs(on(1, 2, 4, 16), times(0.4), disregarded, func(s *step) { s.Doubt = job.ReplacedDoubt })
+		l.runs(on(1, 2, 4, 16), times(0.4), disregarded, func(s *step) { s.Doubts = model.DoubtsFor(model.DoubtReplaced) })
 		l.runs(on(2, 4, 8))
 	},
 	history.Unchecked: func(l *life) {

@@ -6,10 +6,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // IsResized reports whether a user has given a Slurm script another size than it had in its search, and than that search's
@@ -62,7 +62,7 @@ func mayMiscountWork(step *karasuv1.SearchStep) bool {
 	run := step.GetRun()
 	part, _ := catalog.ParsePart(run.GetConfiguration().GetMachineType())
 	mayTrain := part.GPUs > 0 || model.FrameworkOf(run.GetWorkload().GetFramework()).Training
-	return mayTrain || run.GetDoubt() == doubt.SuspectedCrash || run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
+	return mayTrain || wire.ToDoubts(run).Has(model.DoubtSuspectedCrash) || run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
 }
 
 // isUnfinished reports whether a study was interrupted, or was ended while its answer could still have been a larger size

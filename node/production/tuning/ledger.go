@@ -12,7 +12,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -221,7 +220,7 @@ func (l *ledger) workload() (w model.Workload, inferred bool) {
 	w.Framework = cmp.Or(w.Framework, given.GetFramework(), framework)
 	w.Algorithm = cmp.Or(w.Algorithm, given.GetAlgorithm(), algorithm)
 	w = w.Normalize()
-	isUnconfirmed := latest.AutoNamed || doubt.AwaitsConfirmation(latest.Doubt)
+	isUnconfirmed := latest.AutoNamed || slices.ContainsFunc(latest.Doubts, func(d model.Doubt) bool { return d.Reason.AwaitsConfirmation() })
 	return w, isUnconfirmed || w.Topic() != latest.Workload.Topic()
 }
 

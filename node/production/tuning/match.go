@@ -10,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/platform"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
@@ -154,7 +153,7 @@ func (l *ledger) storeReports() {
 			switch {
 			case e.GetUsage() == nil:
 			case l.status.GetBaseline() == nil:
-				origin, r.Doubt = job.AllocationOrigin, doubt.OnlyMeasured
+				origin, r.Doubts = job.AllocationOrigin, model.DoubtsFor(model.DoubtOnlyMeasured)
 			case e.GetOnBaseline() && l.isSingleProcess():
 				origin = job.AllocationOrigin
 			}

@@ -6,7 +6,6 @@ package doubt
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 )
@@ -18,6 +17,8 @@ type Kind string
 const (
 	// Flat curves are flat or rise from their smallest size.
 	Flat Kind = "flat"
+	// Rising curves have a size that is several times as slow as a smaller one.
+	Rising Kind = "rising"
 	// Superlinear curves fall far faster than their size grows, and no memory cliff explains that.
 	Superlinear Kind = "superlinear"
 	// Jump curves lose efficiency, and then have a size that is far faster than the two before it suggest.
@@ -44,6 +45,9 @@ func (k Kind) Causes() string {
 	case Flat:
 		return "the program does not use the added resources, as with a fixed number of ranks or threads; it fails early without an exit code; " +
 			"the work grows with the size or ends at a time limit; the values are not runtimes; or the problem is too small to scale"
+	case Rising:
+		return "the program failed early on the smaller size without an exit code, as after running out of memory in a pipe; it did less work there; " +
+			"or the larger size is far too large"
 	case Superlinear, Jump:
 		return "the program failed early on the larger size without an exit code, as with a fixed decomposition; it resumed a checkpoint; or it did less work"
 	case OneSize:
@@ -61,31 +65,17 @@ type Doubt struct {
 	Kind Kind
 	// Finding says what the runs show.
 	Finding string
-	// Stated is the [model.Run.Doubt] of the doubtful runs, or "" if the doubt is about the whole curve.
-	Stated string
+	// Source is the doubt that the doubtful runs have. It is zero if the doubt is about the whole curve.
+	Source model.Doubt
 	// Provisional is true if a run on a larger size may still remove the doubt.
 	Provisional bool
 }
 
-// ID is the same for as long as an approval should last: further runs change the figures of a curve, but not its doubt.
-func (d Doubt) ID(w model.Workload) string {
-	subject := cmp.Or(d.Stated, string(d.Kind))
-	return model.OriginID(w.Identity() + subject)
-}
+// Key is the same for as long as an approval should last: further runs change the figures of a curve, but not its doubt.
+func (d Doubt) Key() string { return cmp.Or(d.Source.Key(), string(d.Kind)) }
 
-// maxStated bounds the stated doubts of one workload, since a client may word each run's differently.
-const maxStated = 8
-
-// OfSources returns the doubts that runs carry.
-func OfSources(runs []model.Run) (doubts []Doubt) {
-	for i := range slices.Backward(runs) {
-		d := OfSource(runs[i].Doubt)
-		if d.Finding != "" && len(doubts) < maxStated && !slices.Contains(doubts, d) {
-			doubts = append(doubts, d)
-		}
-	}
-	return doubts
-}
+// ID identifies the doubt among those of all workloads.
+func (d Doubt) ID(w model.Workload) string { return model.OriginID(w.Identity() + d.Key()) }
 
 // maxBusyShare is the share of its slots that a job can use if half of them give nearly the same runtime,
 // which is minSpeedUp / 2, with a margin for noise.

@@ -3,6 +3,7 @@ package doubt
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/gpu"
@@ -14,13 +15,26 @@ const (
 	// minUpset is how many times as fast the weaker model must be. A job that hardly uses its GPU follows the
 	// machine's other parts, which differ by less.
 	minUpset = 1.5
+	// minOutlier is how many times as fast a model must be as every one that is at least as strong.
+	minOutlier = 3
 )
 
-// OfGPUs doubts a comparison in which weaker models of GPU are clearly faster than much stronger ones. That must hold
-// for at least half of such pairs, because a misread column affects all of them, and an odd machine only a few.
+// OfGPUs doubts a comparison that contradicts the specifications of its models of GPU.
 func OfGPUs(points []model.Point) []Doubt {
-	pairs := unequalPairs(points)
-	upsets, worst := 0, unequalPair{}
+	const contradicts = "they contradict the specifications of the GPUs: %s is %.2f times as fast as %s %s"
+	if p, found := invertedPair(points); found {
+		return []Doubt{{Kind: Inverted, Finding: fmt.Sprintf(contradicts, p.weaker.Configuration, p.upset(), "the much stronger", p.stronger.Configuration)}}
+	}
+	if p, found := outlier(points); found {
+		return []Doubt{{Kind: Inverted, Finding: fmt.Sprintf(contradicts, p.weaker.Configuration, p.upset(), "the stronger", p.stronger.Configuration)}}
+	}
+	return nil
+}
+
+// invertedPair returns the worst pair in which a weaker model is clearly faster than a much stronger one. That must hold
+// for at least half of such pairs, because a misread column affects all of them, and an odd machine only a few.
+func invertedPair(points []model.Point) (worst unequalPair, found bool) {
+	pairs, upsets := unequalPairs(points, minScoreRatio), 0
 	for _, pair := range pairs {
 		if pair.upset() >= minUpset {
 			upsets++
@@ -29,18 +43,28 @@ func OfGPUs(points []model.Point) []Doubt {
 			worst = pair
 		}
 	}
-	if upsets == 0 || 2*upsets < len(pairs) {
-		return nil
+	return worst, upsets > 0 && 2*upsets >= len(pairs)
+}
+
+// outlier returns a model that is several times as fast as every one that is at least as strong, with the fastest of
+// those. A job that runs out of memory on that model without an exit code looks like this.
+func outlier(points []model.Point) (_ unequalPair, found bool) {
+	pairs := unequalPairs(points, 1)
+	for _, pair := range pairs {
+		isClosest := !slices.ContainsFunc(pairs, func(other unequalPair) bool {
+			return other.weaker.Configuration == pair.weaker.Configuration && other.upset() < pair.upset()
+		})
+		if isClosest && pair.upset() >= minOutlier {
+			return pair, true
+		}
 	}
-	finding := fmt.Sprintf("they contradict the specifications of the GPUs: %s is %.2f times as fast as the much stronger %s",
-		worst.weaker.Configuration, worst.upset(), worst.stronger.Configuration)
-	return []Doubt{{Kind: Inverted, Finding: finding}}
+	return unequalPair{}, false
 }
 
 // AgreesWithSpecifications reports whether no model is faster than a much stronger one. Unlike the absence of a
 // doubt, that leaves a margin for the rounding of a published record.
 func AgreesWithSpecifications(points []model.Point) bool {
-	for _, pair := range unequalPairs(points) {
+	for _, pair := range unequalPairs(points, minScoreRatio) {
 		if pair.upset() > 1 {
 			return false
 		}
@@ -48,13 +72,14 @@ func AgreesWithSpecifications(points []model.Point) bool {
 	return true
 }
 
-// unequalPair is two completed sizes with equally many GPUs, one of which should be much faster.
+// unequalPair is two completed sizes with equally many GPUs, one of which should be faster.
 type unequalPair struct{ weaker, stronger model.Point }
 
 // upset returns how many times as fast the weaker is.
 func (p unequalPair) upset() float64 { return math.Exp(p.stronger.LogRuntime - p.weaker.LogRuntime) }
 
-func unequalPairs(points []model.Point) (pairs []unequalPair) {
+// unequalPairs returns those whose models differ, by at least a ratio of their scores.
+func unequalPairs(points []model.Point, minRatio float64) (pairs []unequalPair) {
 	gpus := func(p model.Point) int { return p.Configuration.ScaleOut * p.Resources.Accelerators }
 	for _, weaker := range points {
 		weak, isKnown := gpu.Lookup(weaker.Resources.GPUModel)
@@ -63,7 +88,7 @@ func unequalPairs(points []model.Point) (pairs []unequalPair) {
 		}
 		for _, stronger := range points {
 			strong, isKnown := gpu.Lookup(stronger.Resources.GPUModel)
-			if isKnown && stronger.OK > 0 && gpus(stronger) == gpus(weaker) && isMuchStronger(strong, weak) {
+			if isKnown && stronger.OK > 0 && gpus(stronger) == gpus(weaker) && isStronger(strong, weak, minRatio) {
 				pairs = append(pairs, unequalPair{weaker, stronger})
 			}
 		}
@@ -71,8 +96,8 @@ func unequalPairs(points []model.Point) (pairs []unequalPair) {
 	return pairs
 }
 
-// isMuchStronger allows for programs in double precision, in which an old P100 beats an RTX 4090.
-func isMuchStronger(a, b gpu.Spec) bool {
+// isStronger allows for programs in double precision, in which an old P100 beats an RTX 4090.
+func isStronger(a, b gpu.Spec, minRatio float64) bool {
 	mayLoseInFP64 := b.HasFastFP64 && !a.HasFastFP64
-	return !mayLoseInFP64 && a.LogScore()-b.LogScore() >= math.Log(minScoreRatio)
+	return a.Name != b.Name && !mayLoseInFP64 && a.LogScore()-b.LogScore() >= math.Log(minRatio)
 }

@@ -16,7 +16,7 @@ func WithMixedGPUs(doubts []Doubt, runs []model.Run) []Doubt {
 		return doubts
 	}
 	mixed := Doubt{Kind: MixedGPUs}
-	if at := slices.IndexFunc(doubts, func(d Doubt) bool { return d.Reason() == ReasonMixedGPUs }); at >= 0 {
+	if at := slices.IndexFunc(doubts, func(d Doubt) bool { return d.Reason() == model.DoubtMixedGPUs }); at >= 0 {
 		mixed, doubts = doubts[at], slices.Concat(doubts[:at], doubts[at+1:])
 	}
 	mixed.Finding = finding

@@ -39,7 +39,7 @@ func TestWhichRunsMixGPUs(t *testing.T) {
 // TestAStatedMixKeepsItsApproval imports the rows of 0.14.0 again, which gives its runs their models.
 func TestAStatedMixKeepsItsApproval(t *testing.T) {
 	runs := onGPUModels("lab", "accel", "a100", "accel", "v100")
-	runs[0].Doubt = `the column "alloctres" has several models of GPU for one machine type`
+	runs[0].Doubts = model.ParseDoubts(`the column "alloctres" has several models of GPU for one machine type`)
 	w, stated := runs[0].Workload, OfSources(runs)
 	if doubts := WithMixedGPUs(stated, runs); len(doubts) != 1 || doubts[0].ID(w) != stated[0].ID(w) || doubts[0].ConcernsOnlyPeers() {
 		t.Errorf("%v has become %v", stated, doubts)

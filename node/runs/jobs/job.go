@@ -49,7 +49,7 @@ type records interface {
 	JobRecord(job string) *karasuv1.StoredJob
 	EditJob(ctx context.Context, job string, edit func(*karasuv1.StoredJob), undoubted ...string) error
 	ReplaceRuns(ctx context.Context, replacements []private.Replacement) (private.Replaced, error)
-	SetDoubts(ctx context.Context, doubts map[string]string) error
+	SetDoubts(ctx context.Context, doubts map[string]model.Doubts) error
 	GetLogbook(ctx context.Context, job string) (*karasuv1.Logbook, error)
 	PutLogbook(ctx context.Context, job string, logbook *karasuv1.Logbook) error
 }

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -26,13 +25,13 @@ func isOfLoan(r *model.Run, loan *karasuv1.StoredLoan) bool {
 		return false
 	}
 	_, isMarked := slices.BinarySearch(loan.GetRuns(), private.RunMark(r))
-	isConfirmed := r.Doubt == "" // its table has since been imported with these labels
+	isConfirmed := len(r.Doubts) == 0 // its table has since been imported with these labels
 	return isMarked && !isConfirmed
 }
 
 // HasBorrowedLabels also recognises most runs that took their labels under a release that kept no record of it.
 func (j Job) HasBorrowedLabels(r *model.Run) bool {
-	return r.Doubt == doubt.AdoptedLabels || slices.ContainsFunc(j.record.GetLoans(), func(loan *karasuv1.StoredLoan) bool { return isOfLoan(r, loan) })
+	return r.Doubts.Has(model.DoubtAdoptedLabels) || slices.ContainsFunc(j.record.GetLoans(), func(loan *karasuv1.StoredLoan) bool { return isOfLoan(r, loan) })
 }
 
 // KeepsOwnLabels reports whether the user has restored borrowed labels.
@@ -99,7 +98,10 @@ func (l *Loader) restore(ctx context.Context, j Job, loans []*karasuv1.StoredLoa
 		for _, loan := range slices.Backward(loans) {
 			if own := loan.GetOwn(); isOfLoan(&r, loan) {
 				r.Workload.Infrastructure, r.Workload.Framework, r.Workload.Algorithm = own.GetInfrastructure(), own.GetFramework(), own.GetAlgorithm()
-				r.Configuration.MachineType, r.Doubt, isRestored = own.GetMachineType(), loan.GetOwnDoubt(), true
+				r.Configuration.MachineType, r.Doubts, isRestored = own.GetMachineType(), nil, true
+				for _, key := range loan.GetOwnDoubts() {
+					r.Doubts = r.Doubts.With(model.ParseDoubt(key))
+				}
 			}
 		}
 		if isRestored {

@@ -1,11 +1,9 @@
 package jobs
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
@@ -25,7 +23,7 @@ func AdoptLabels(run model.Run, given model.Topic, machineType string) (_ model.
 		run.Configuration.MachineType = name
 	}
 	run.Workload.Infrastructure, run.Workload.Framework, run.Workload.Algorithm = topic.Infrastructure, topic.Framework, topic.Algorithm
-	run.Doubt = cmp.Or(run.Doubt, doubt.AdoptedLabels)
+	run.Doubts = run.Doubts.Or(model.DoubtAdoptedLabels)
 	return run, true
 }
 

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -108,7 +107,7 @@ func (j Job) standing() func(*model.Run) history.Verdict {
 		switch own := timelineOf(r); {
 		case len(own) > 0 && !slices.Contains(own.versionsOf(r), own.current()):
 			return history.EarlierVersion
-		case r.Doubt == job.ReplacedDoubt:
+		case r.Doubts.Has(model.DoubtReplaced):
 			return history.Replaced
 		case j.isUnchecked(r):
 			return history.Unchecked
@@ -141,7 +140,7 @@ func (j Job) Versions(w model.Workload) []*karasuv1.JobVersion {
 	runs := map[float64]uint32{}
 	for i := range part.Runs {
 		r := &part.Runs[i]
-		if isSetAside := r.Doubt == job.ReplacedDoubt || j.isUnchecked(r); isSetAside {
+		if isSetAside := r.Doubts.Has(model.DoubtReplaced) || j.isUnchecked(r); isSetAside {
 			continue
 		}
 		for _, version := range starts.versionsOf(r) {

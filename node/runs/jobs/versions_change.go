@@ -184,8 +184,8 @@ func (l *Loader) UndoVersion(ctx context.Context, j Job, w model.Workload) error
 	return l.restoreSetup(ctx, w, latest)
 }
 
-// SetDoubt gives some stored runs a doubt in place of their own.
-func (l *Loader) SetDoubt(ctx context.Context, runs []model.Run, doubt string) error {
+// SetDoubts stores what a function makes of the doubts of some runs.
+func (l *Loader) SetDoubts(ctx context.Context, runs []model.Run, doubts func(own model.Doubts) model.Doubts) error {
 	if len(runs) == 0 {
 		return nil
 	}
@@ -193,9 +193,14 @@ func (l *Loader) SetDoubt(ctx context.Context, runs []model.Run, doubt string) e
 	if !ok {
 		return errNoRecords
 	}
-	doubts := make(map[string]string, len(runs))
+	byID := make(map[string]model.Doubts, len(runs))
 	for i := range runs {
-		doubts[runs[i].ID()] = doubt
+		byID[runs[i].ID()] = doubts(runs[i].Doubts)
 	}
-	return db.SetDoubts(ctx, doubts)
+	return db.SetDoubts(ctx, byID)
+}
+
+// SetAside keeps some stored runs from counting, because other measurements stand in their place.
+func (l *Loader) SetAside(ctx context.Context, runs []model.Run) error {
+	return l.SetDoubts(ctx, runs, func(model.Doubts) model.Doubts { return model.DoubtsFor(model.DoubtReplaced) })
 }

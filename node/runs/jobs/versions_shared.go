@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -21,7 +20,7 @@ func (l *Loader) Retire(ctx context.Context, j Job, runs []model.Run) error {
 			unshared = append(unshared, r)
 		}
 	}
-	if err := l.SetDoubt(ctx, unshared, job.ReplacedDoubt); err != nil || len(shared) == 0 {
+	if err := l.SetAside(ctx, unshared); err != nil || len(shared) == 0 {
 		return err
 	}
 	return l.edit(ctx, shared[0].Workload.Job, func(record *karasuv1.StoredJob) {

@@ -9,7 +9,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/sparklog"
 )
 
-// Screened returns the history with the [model.Doubts] of its completed runs. It doubts no run whose size
+// Screened returns the history with the [model.Implausibilities] of its completed runs. It doubts no run whose size
 // tuning chose, because package harm judges those, and no quiet day that a log confirms. Sessions and
 // streaming jobs have no usual runtime.
 func (h History) Screened(machines cluster.Catalog) History {
@@ -19,8 +19,8 @@ func (h History) Screened(machines cluster.Catalog) History {
 	}
 	completed, verdicts := Completed(h.Runs), map[*Run]Verdict{}
 	resources := func(machineType string) model.Resources { return machines(machineType).Resources }
-	for i, doubt := range model.Doubts(Plain(completed), resources) {
-		if r := completed[i]; doubt != model.NoDoubt && !r.Chosen && !r.isLoggedQuietDay(completed) {
+	for i, doubt := range model.Implausibilities(Plain(completed), resources) {
+		if r := completed[i]; doubt != model.Plausible && !r.Chosen && !r.isLoggedQuietDay(completed) {
 			verdicts[r] = implausible[doubt]
 		}
 	}
@@ -35,7 +35,7 @@ func (h History) Screened(machines cluster.Catalog) History {
 	return h
 }
 
-var implausible = map[model.Doubt]Verdict{model.OddInput: OddInput, model.TooFast: TooFast, model.TooSlow: TooSlow}
+var implausible = map[model.Implausibility]Verdict{model.OddInput: OddInput, model.TooFast: TooFast, model.TooSlow: TooSlow}
 
 // isLoggedQuietDay reports whether a short run is on a size with other runs, and has a log. Had it skipped
 // stages, it would be [Incomplete].

@@ -939,6 +939,8 @@ type JobAnalysis struct {
 	Goal *JobGoal `protobuf:"bytes,53,opt,name=goal,proto3" json:"goal,omitempty"`
 	// Doubts about the job's runs. Only AnalyzeJob sets them.
 	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// If a doubt keeps the job on its size, what the runs suggest instead. It is no advice.
+	Suggested *ScalingPoint `protobuf:"bytes,210,opt,name=suggested,proto3" json:"suggested,omitempty"`
 	// Absent unless the job has a search. Only AnalyzeJob sets it.
 	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
 	// Absent unless Slurm has measured the job. Only AnalyzeJob sets it.
@@ -1230,6 +1232,13 @@ func (x *JobAnalysis) GetGoal() *JobGoal {
 func (x *JobAnalysis) GetDoubts() []*Doubt {
 	if x != nil {
 		return x.Doubts
+	}
+	return nil
+}
+
+func (x *JobAnalysis) GetSuggested() *ScalingPoint {
+	if x != nil {
+		return x.Suggested
 	}
 	return nil
 }
@@ -2357,7 +2366,7 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\x10deadline_seconds\x18\x03 \x01(\x01R\x0fdeadlineSeconds\x12\x12\n" +
 	"\x04solo\x18\x04 \x01(\bR\x04solo\">\n" +
 	"\x12AnalyzeJobResponse\x12(\n" +
-	"\x03job\x18\x01 \x01(\v2\x16.karasu.v1.JobAnalysisR\x03job\"\xd1\x0e\n" +
+	"\x03job\x18\x01 \x01(\v2\x16.karasu.v1.JobAnalysisR\x03job\"\x89\x0f\n" +
 	"\vJobAnalysis\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12&\n" +
 	"\x0einfrastructure\x18\x02 \x01(\tR\x0einfrastructure\x12\x1c\n" +
@@ -2402,7 +2411,8 @@ const file_karasu_v1_analyze_proto_rawDesc = "" +
 	"\n" +
 	"follow_ups\x184 \x03(\v2\x13.karasu.v1.FollowUpR\tfollowUps\x12&\n" +
 	"\x04goal\x185 \x01(\v2\x12.karasu.v1.JobGoalR\x04goal\x12(\n" +
-	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x129\n" +
+	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x126\n" +
+	"\tsuggested\x18\xd2\x01 \x01(\v2\x17.karasu.v1.ScalingPointR\tsuggested\x129\n" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
 	"production\x122\n" +
@@ -2604,33 +2614,34 @@ var file_karasu_v1_analyze_proto_depIdxs = []int32{
 	10, // 23: karasu.v1.JobAnalysis.follow_ups:type_name -> karasu.v1.FollowUp
 	22, // 24: karasu.v1.JobAnalysis.goal:type_name -> karasu.v1.JobGoal
 	23, // 25: karasu.v1.JobAnalysis.doubts:type_name -> karasu.v1.Doubt
-	24, // 26: karasu.v1.JobAnalysis.production:type_name -> karasu.v1.ProductionSize
-	25, // 27: karasu.v1.JobAnalysis.request:type_name -> karasu.v1.RequestAdvice
-	11, // 28: karasu.v1.FollowUp.settings:type_name -> karasu.v1.SettingChange
-	12, // 29: karasu.v1.FollowUp.before:type_name -> karasu.v1.FollowUpRuns
-	12, // 30: karasu.v1.FollowUp.after:type_name -> karasu.v1.FollowUpRuns
-	13, // 31: karasu.v1.SizingAdvice.proposed:type_name -> karasu.v1.ScalingPoint
-	17, // 32: karasu.v1.SizingAdvice.reason:type_name -> karasu.v1.AnalysisFinding
-	15, // 33: karasu.v1.SizingAdvice.settings:type_name -> karasu.v1.SizingSetting
-	17, // 34: karasu.v1.SizingAdvice.cluster_change:type_name -> karasu.v1.AnalysisFinding
-	17, // 35: karasu.v1.SizingAdvice.warnings:type_name -> karasu.v1.AnalysisFinding
-	15, // 36: karasu.v1.SizingAdvice.size_settings:type_name -> karasu.v1.SizingSetting
-	26, // 37: karasu.v1.SizingAdvice.backtest:type_name -> karasu.v1.Backtest
-	27, // 38: karasu.v1.SizingAdvice.ruled_out:type_name -> karasu.v1.RuledOut
-	14, // 39: karasu.v1.SizingAdvice.alternative:type_name -> karasu.v1.SizingAdvice
-	28, // 40: karasu.v1.SizingAdvice.peers:type_name -> karasu.v1.PeerEffect
-	17, // 41: karasu.v1.MemoryAdvice.reason:type_name -> karasu.v1.AnalysisFinding
-	15, // 42: karasu.v1.MemoryAdvice.settings:type_name -> karasu.v1.SizingSetting
-	15, // 43: karasu.v1.AnalysisFinding.settings:type_name -> karasu.v1.SizingSetting
-	0,  // 44: karasu.v1.AnalyzeService.AnalyzeFleet:input_type -> karasu.v1.AnalyzeFleetRequest
-	7,  // 45: karasu.v1.AnalyzeService.AnalyzeJob:input_type -> karasu.v1.AnalyzeJobRequest
-	1,  // 46: karasu.v1.AnalyzeService.AnalyzeFleet:output_type -> karasu.v1.AnalyzeFleetResponse
-	8,  // 47: karasu.v1.AnalyzeService.AnalyzeJob:output_type -> karasu.v1.AnalyzeJobResponse
-	46, // [46:48] is the sub-list for method output_type
-	44, // [44:46] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	13, // 26: karasu.v1.JobAnalysis.suggested:type_name -> karasu.v1.ScalingPoint
+	24, // 27: karasu.v1.JobAnalysis.production:type_name -> karasu.v1.ProductionSize
+	25, // 28: karasu.v1.JobAnalysis.request:type_name -> karasu.v1.RequestAdvice
+	11, // 29: karasu.v1.FollowUp.settings:type_name -> karasu.v1.SettingChange
+	12, // 30: karasu.v1.FollowUp.before:type_name -> karasu.v1.FollowUpRuns
+	12, // 31: karasu.v1.FollowUp.after:type_name -> karasu.v1.FollowUpRuns
+	13, // 32: karasu.v1.SizingAdvice.proposed:type_name -> karasu.v1.ScalingPoint
+	17, // 33: karasu.v1.SizingAdvice.reason:type_name -> karasu.v1.AnalysisFinding
+	15, // 34: karasu.v1.SizingAdvice.settings:type_name -> karasu.v1.SizingSetting
+	17, // 35: karasu.v1.SizingAdvice.cluster_change:type_name -> karasu.v1.AnalysisFinding
+	17, // 36: karasu.v1.SizingAdvice.warnings:type_name -> karasu.v1.AnalysisFinding
+	15, // 37: karasu.v1.SizingAdvice.size_settings:type_name -> karasu.v1.SizingSetting
+	26, // 38: karasu.v1.SizingAdvice.backtest:type_name -> karasu.v1.Backtest
+	27, // 39: karasu.v1.SizingAdvice.ruled_out:type_name -> karasu.v1.RuledOut
+	14, // 40: karasu.v1.SizingAdvice.alternative:type_name -> karasu.v1.SizingAdvice
+	28, // 41: karasu.v1.SizingAdvice.peers:type_name -> karasu.v1.PeerEffect
+	17, // 42: karasu.v1.MemoryAdvice.reason:type_name -> karasu.v1.AnalysisFinding
+	15, // 43: karasu.v1.MemoryAdvice.settings:type_name -> karasu.v1.SizingSetting
+	15, // 44: karasu.v1.AnalysisFinding.settings:type_name -> karasu.v1.SizingSetting
+	0,  // 45: karasu.v1.AnalyzeService.AnalyzeFleet:input_type -> karasu.v1.AnalyzeFleetRequest
+	7,  // 46: karasu.v1.AnalyzeService.AnalyzeJob:input_type -> karasu.v1.AnalyzeJobRequest
+	1,  // 47: karasu.v1.AnalyzeService.AnalyzeFleet:output_type -> karasu.v1.AnalyzeFleetResponse
+	8,  // 48: karasu.v1.AnalyzeService.AnalyzeJob:output_type -> karasu.v1.AnalyzeJobResponse
+	47, // [47:49] is the sub-list for method output_type
+	45, // [45:47] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_analyze_proto_init() }

@@ -433,6 +433,8 @@ type Run struct {
 	// The run was a trial of a search. It is evidence, but not the size that the job has in production.
 	Trial bool `protobuf:"varint,11,opt,name=trial,proto3" json:"trial,omitempty"`
 	// Why the run may not be comparable with the job's others. Such a run is published only after approval.
+	Doubts []*RunDoubt `protobuf:"bytes,230,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// The first of those as text. A client that sets no doubts can state one here, in its own words.
 	Doubt  string `protobuf:"bytes,12,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	Timing Timing `protobuf:"varint,13,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	// Why the run does not count, such as too-fast, disturbed or restarted; empty if it counts. The daemon sets it in
@@ -568,6 +570,13 @@ func (x *Run) GetTrial() bool {
 		return x.Trial
 	}
 	return false
+}
+
+func (x *Run) GetDoubts() []*RunDoubt {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
 }
 
 func (x *Run) GetDoubt() string {
@@ -2735,6 +2744,8 @@ type SearchState struct {
 	FirstTrialDisagrees bool `protobuf:"varint,19,opt,name=first_trial_disagrees,json=firstTrialDisagrees,proto3" json:"first_trial_disagrees,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// A doubt keeps the job on the size that it has in production. The incumbent is then only what the runs suggest.
+	InDoubt bool `protobuf:"varint,210,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
 	// Absent unless the search has had a reason to suspect the runs from before it.
 	Check *WorkCheck `protobuf:"bytes,80,opt,name=check,proto3" json:"check,omitempty"`
 	// Only GetSearch sets these. Either may be absent.
@@ -2930,6 +2941,13 @@ func (x *SearchState) GetDoubts() []*Doubt {
 		return x.Doubts
 	}
 	return nil
+}
+
+func (x *SearchState) GetInDoubt() bool {
+	if x != nil {
+		return x.InDoubt
+	}
+	return false
 }
 
 func (x *SearchState) GetCheck() *WorkCheck {
@@ -3662,9 +3680,10 @@ type ReportRunRequest struct {
 	// Input size of this run; 0 is the search's input size, if it has one.
 	InputBytes float64 `protobuf:"fixed64,7,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	// As in Run.
-	Doubt         string `protobuf:"bytes,8,opt,name=doubt,proto3" json:"doubt,omitempty"`
-	Timing        Timing `protobuf:"varint,9,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
-	LackedMemory  bool   `protobuf:"varint,10,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
+	Doubts        []*RunDoubt `protobuf:"bytes,230,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	Doubt         string      `protobuf:"bytes,8,opt,name=doubt,proto3" json:"doubt,omitempty"`
+	Timing        Timing      `protobuf:"varint,9,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
+	LackedMemory  bool        `protobuf:"varint,10,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3746,6 +3765,13 @@ func (x *ReportRunRequest) GetInputBytes() float64 {
 		return x.InputBytes
 	}
 	return 0
+}
+
+func (x *ReportRunRequest) GetDoubts() []*RunDoubt {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
 }
 
 func (x *ReportRunRequest) GetDoubt() string {
@@ -4340,6 +4366,11 @@ type RecommendResponse struct {
 	LatestIsAssumed bool `protobuf:"varint,32,opt,name=latest_is_assumed,json=latestIsAssumed,proto3" json:"latest_is_assumed,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// A doubt keeps the job on the size that it has in production. That size is then the only prediction, and there
+	// is none if the job has no such size.
+	InDoubt bool `protobuf:"varint,210,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
+	// With in_doubt, the ranking that the runs suggest. It is no advice.
+	Suggested []*Prediction `protobuf:"bytes,211,rep,name=suggested,proto3" json:"suggested,omitempty"`
 	// The home has joined a network, but has not yet received all of its records.
 	FirstExchangeUnfinished bool `protobuf:"varint,92,opt,name=first_exchange_unfinished,json=firstExchangeUnfinished,proto3" json:"first_exchange_unfinished,omitempty"`
 	// Absent unless the job has a search. After a lost run, an overriding size is also the first prediction.
@@ -4628,6 +4659,20 @@ func (x *RecommendResponse) GetLatestIsAssumed() bool {
 func (x *RecommendResponse) GetDoubts() []*Doubt {
 	if x != nil {
 		return x.Doubts
+	}
+	return nil
+}
+
+func (x *RecommendResponse) GetInDoubt() bool {
+	if x != nil {
+		return x.InDoubt
+	}
+	return false
+}
+
+func (x *RecommendResponse) GetSuggested() []*Prediction {
+	if x != nil {
+		return x.Suggested
 	}
 	return nil
 }
@@ -6431,7 +6476,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xe5\a\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\x93\b\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6447,7 +6492,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"auto_named\x18\n" +
 	" \x01(\bR\tautoNamed\x12/\n" +
 	"\abilling\x182 \x01(\v2\x15.karasu.v1.RunBillingR\abilling\x12\x14\n" +
-	"\x05trial\x18\v \x01(\bR\x05trial\x12\x14\n" +
+	"\x05trial\x18\v \x01(\bR\x05trial\x12,\n" +
+	"\x06doubts\x18\xe6\x01 \x03(\v2\x13.karasu.v1.RunDoubtR\x06doubts\x12\x14\n" +
 	"\x05doubt\x18\f \x01(\tR\x05doubt\x12)\n" +
 	"\x06timing\x18\r \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12\x18\n" +
 	"\aignored\x18\x0e \x01(\tR\aignored\x12#\n" +
@@ -6701,7 +6747,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\v_core_hoursB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hours\"\xc5\n" +
+	"_gpu_hours\"\xe1\n" +
 	"\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
@@ -6730,7 +6776,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bspending\x18\x11 \x01(\v2\x18.karasu.v1.TrialSpendingR\bspending\x123\n" +
 	"\tforecasts\x18\x12 \x03(\v2\x15.karasu.v1.PredictionR\tforecasts\x122\n" +
 	"\x15first_trial_disagrees\x18\x13 \x01(\bR\x13firstTrialDisagrees\x12(\n" +
-	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12*\n" +
+	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12\x1a\n" +
+	"\bin_doubt\x18\xd2\x01 \x01(\bR\ainDoubt\x12*\n" +
 	"\x05check\x18P \x01(\v2\x14.karasu.v1.WorkCheckR\x05check\x129\n" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
@@ -6798,7 +6845,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
-	"suggestion\"\xf4\x02\n" +
+	"suggestion\"\xa2\x03\n" +
 	"\x10ReportRunRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -6807,7 +6854,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06repeat\x18\x05 \x01(\bR\x06repeat\x12\x18\n" +
 	"\aabandon\x18\x06 \x01(\bR\aabandon\x12\x1f\n" +
 	"\vinput_bytes\x18\a \x01(\x01R\n" +
-	"inputBytes\x12\x14\n" +
+	"inputBytes\x12,\n" +
+	"\x06doubts\x18\xe6\x01 \x03(\v2\x13.karasu.v1.RunDoubtR\x06doubts\x12\x14\n" +
 	"\x05doubt\x18\b \x01(\tR\x05doubt\x12)\n" +
 	"\x06timing\x18\t \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12#\n" +
 	"\rlacked_memory\x18\n" +
@@ -6837,7 +6885,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
 	"\bverdicts\x18\x03 \x01(\bR\bverdicts\x12;\n" +
-	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\"\x8f\x0e\n" +
+	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\"\xe1\x0e\n" +
 	"\x11RecommendResponse\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
@@ -6882,7 +6930,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"unweighted\x18\x1f \x01(\tR\n" +
 	"unweighted\x12*\n" +
 	"\x11latest_is_assumed\x18  \x01(\bR\x0flatestIsAssumed\x12(\n" +
-	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12:\n" +
+	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12\x1a\n" +
+	"\bin_doubt\x18\xd2\x01 \x01(\bR\ainDoubt\x124\n" +
+	"\tsuggested\x18\xd3\x01 \x03(\v2\x15.karasu.v1.PredictionR\tsuggested\x12:\n" +
 	"\x19first_exchange_unfinished\x18\\ \x01(\bR\x17firstExchangeUnfinished\x129\n" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
@@ -7223,86 +7273,87 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	nil,                                  // 63: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
 	(*Argument)(nil),                     // 64: karasu.v1.Argument
 	(*ResourceMetrics)(nil),              // 65: karasu.v1.ResourceMetrics
-	(*WatchedFolder)(nil),                // 66: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 67: karasu.v1.Pricing
-	(Verdict)(0),                         // 68: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 69: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 70: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 71: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 72: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 73: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 74: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 75: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 76: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 77: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 78: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 79: karasu.v1.Refusal
-	(*Record)(nil),                       // 80: karasu.v1.Record
-	(*RunSummary)(nil),                   // 81: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 82: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 83: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 84: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 85: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 86: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 87: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 88: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 89: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 90: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 91: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 92: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 93: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 94: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 95: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 96: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 97: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 98: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 99: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 100: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 101: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 102: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 103: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 104: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 105: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 106: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 107: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 108: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 109: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 110: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 111: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 112: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 113: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 114: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 115: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 116: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 117: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 118: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 119: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 120: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 121: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 122: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 123: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 124: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 125: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 126: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 127: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 128: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 129: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 130: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 131: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 132: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 133: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 134: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 135: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 136: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 137: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 138: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 139: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 140: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 141: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 142: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 143: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 144: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 145: karasu.v1.BackupResponse
+	(*RunDoubt)(nil),                     // 66: karasu.v1.RunDoubt
+	(*WatchedFolder)(nil),                // 67: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 68: karasu.v1.Pricing
+	(Verdict)(0),                         // 69: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 70: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 71: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 72: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 73: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 74: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 75: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 76: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 77: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 78: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 79: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 80: karasu.v1.Refusal
+	(*Record)(nil),                       // 81: karasu.v1.Record
+	(*RunSummary)(nil),                   // 82: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 83: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 84: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 85: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 86: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 87: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 88: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 89: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 90: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 91: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 92: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 93: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 94: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 95: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 96: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 97: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 98: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 99: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 100: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 101: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 102: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 103: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 104: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 105: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 106: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 107: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 108: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 109: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 110: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 111: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 112: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 113: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 114: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 115: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 116: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 117: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 118: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 119: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 120: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 121: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 122: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 123: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 124: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 125: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 126: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 127: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 128: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 129: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 130: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 131: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 132: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 133: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 134: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 135: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 136: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 137: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 138: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 139: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 140: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 141: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 142: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 143: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 144: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 145: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 146: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	64,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -7311,207 +7362,210 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
 	65,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	9,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	1,   // 6: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	5,   // 7: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
-	7,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
-	2,   // 9: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	66,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	6,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	8,   // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
-	14,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	6,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	6,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	6,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	4,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	5,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	67,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	5,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	68,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	20,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	21,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	20,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	20,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	20,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	6,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	19,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	23,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	20,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	21,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	22,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	23,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	5,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	69,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	20,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	70,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	26,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	27,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	20,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	71,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	28,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	72,  // 43: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	73,  // 44: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	25,  // 45: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 46: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	5,   // 47: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 48: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	5,   // 49: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	5,   // 50: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	5,   // 51: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	5,   // 52: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	5,   // 53: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	19,  // 54: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	6,   // 55: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	5,   // 56: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	24,  // 57: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 58: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	22,  // 59: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	5,   // 60: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 61: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	1,   // 62: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	24,  // 63: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 64: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	24,  // 65: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	6,   // 66: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	24,  // 67: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	24,  // 68: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	19,  // 69: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 70: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	20,  // 71: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	21,  // 72: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	20,  // 73: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	20,  // 74: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	22,  // 75: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	74,  // 76: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	69,  // 77: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	5,   // 78: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	20,  // 79: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	75,  // 80: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	76,  // 81: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	20,  // 82: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	77,  // 83: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	45,  // 84: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	20,  // 85: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	70,  // 86: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	78,  // 87: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	71,  // 88: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	72,  // 89: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	25,  // 90: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 91: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	61,  // 92: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	62,  // 93: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	79,  // 94: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	47,  // 95: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	50,  // 96: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	80,  // 97: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	81,  // 98: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	82,  // 99: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	83,  // 100: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	84,  // 101: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	85,  // 102: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	86,  // 103: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	87,  // 104: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	88,  // 105: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	89,  // 106: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	54,  // 107: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	55,  // 108: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	53,  // 109: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	54,  // 110: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	63,  // 111: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	59,  // 112: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	58,  // 113: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	57,  // 114: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	60,  // 115: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	10,  // 116: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	12,  // 117: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	15,  // 118: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	17,  // 119: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	90,  // 120: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	91,  // 121: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	92,  // 122: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	93,  // 123: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	94,  // 124: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	29,  // 125: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	31,  // 126: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	33,  // 127: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	35,  // 128: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	37,  // 129: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	39,  // 130: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	41,  // 131: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	43,  // 132: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	95,  // 133: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	96,  // 134: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	97,  // 135: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	98,  // 136: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	99,  // 137: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	100, // 138: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	101, // 139: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	102, // 140: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	103, // 141: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	104, // 142: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	105, // 143: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	106, // 144: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	46,  // 145: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	107, // 146: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	108, // 147: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	49,  // 148: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	109, // 149: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	110, // 150: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	111, // 151: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	112, // 152: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	113, // 153: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	52,  // 154: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	114, // 155: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	115, // 156: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	116, // 157: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	117, // 158: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	11,  // 159: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	13,  // 160: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	16,  // 161: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	18,  // 162: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	118, // 163: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	119, // 164: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	120, // 165: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	121, // 166: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	122, // 167: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	30,  // 168: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	32,  // 169: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	34,  // 170: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	36,  // 171: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	38,  // 172: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	40,  // 173: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	42,  // 174: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	44,  // 175: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	123, // 176: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	124, // 177: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	125, // 178: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	126, // 179: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	127, // 180: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	128, // 181: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	129, // 182: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	130, // 183: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	131, // 184: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	132, // 185: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	133, // 186: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	134, // 187: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	48,  // 188: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	135, // 189: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	136, // 190: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	51,  // 191: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	137, // 192: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	138, // 193: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	139, // 194: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	140, // 195: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	141, // 196: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	56,  // 197: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	142, // 198: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	143, // 199: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	144, // 200: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	145, // 201: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	159, // [159:202] is the sub-list for method output_type
-	116, // [116:159] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	66,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
+	5,   // 8: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
+	7,   // 9: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
+	2,   // 10: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
+	67,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	6,   // 12: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	8,   // 13: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
+	14,  // 14: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	6,   // 15: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	6,   // 16: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	6,   // 17: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	4,   // 18: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	5,   // 19: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	68,  // 20: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	5,   // 21: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	69,  // 22: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	20,  // 23: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	21,  // 24: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	20,  // 25: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	20,  // 26: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	20,  // 27: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	6,   // 28: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	19,  // 29: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	23,  // 30: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	20,  // 31: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	21,  // 32: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	22,  // 33: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	23,  // 34: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	5,   // 35: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	70,  // 36: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	20,  // 37: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	71,  // 38: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	26,  // 39: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	27,  // 40: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	20,  // 41: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	72,  // 42: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	28,  // 43: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	73,  // 44: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	74,  // 45: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	25,  // 46: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 47: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	5,   // 48: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 49: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	5,   // 50: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	5,   // 51: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	5,   // 52: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	5,   // 53: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	5,   // 54: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	19,  // 55: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	6,   // 56: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	5,   // 57: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	24,  // 58: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 59: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	22,  // 60: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	5,   // 61: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 62: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	66,  // 63: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 64: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	24,  // 65: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 66: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	24,  // 67: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	6,   // 68: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	24,  // 69: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	24,  // 70: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	19,  // 71: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 72: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	20,  // 73: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	21,  // 74: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	20,  // 75: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	20,  // 76: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	22,  // 77: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	75,  // 78: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	70,  // 79: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	5,   // 80: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	20,  // 81: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	76,  // 82: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	77,  // 83: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	20,  // 84: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	78,  // 85: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	45,  // 86: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	20,  // 87: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	71,  // 88: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	79,  // 89: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	72,  // 90: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	20,  // 91: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	73,  // 92: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	25,  // 93: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 94: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	61,  // 95: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	62,  // 96: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	80,  // 97: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	47,  // 98: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	50,  // 99: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	81,  // 100: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	82,  // 101: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	83,  // 102: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	84,  // 103: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	85,  // 104: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	86,  // 105: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	87,  // 106: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	88,  // 107: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	89,  // 108: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	90,  // 109: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	54,  // 110: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	55,  // 111: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	53,  // 112: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	54,  // 113: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	63,  // 114: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	59,  // 115: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	58,  // 116: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	57,  // 117: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	60,  // 118: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	10,  // 119: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	12,  // 120: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	15,  // 121: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	17,  // 122: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	91,  // 123: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	92,  // 124: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	93,  // 125: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	94,  // 126: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	95,  // 127: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	29,  // 128: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	31,  // 129: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	33,  // 130: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	35,  // 131: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	37,  // 132: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	39,  // 133: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	41,  // 134: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	43,  // 135: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	96,  // 136: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	97,  // 137: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	98,  // 138: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	99,  // 139: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	100, // 140: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	101, // 141: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	102, // 142: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	103, // 143: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	104, // 144: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	105, // 145: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	106, // 146: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	107, // 147: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	46,  // 148: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	108, // 149: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	109, // 150: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	49,  // 151: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	110, // 152: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	111, // 153: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	112, // 154: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	113, // 155: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	114, // 156: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	52,  // 157: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	115, // 158: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	116, // 159: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	117, // 160: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	118, // 161: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	11,  // 162: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	13,  // 163: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	16,  // 164: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	18,  // 165: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	119, // 166: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	120, // 167: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	121, // 168: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	122, // 169: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	123, // 170: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	30,  // 171: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	32,  // 172: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	34,  // 173: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	36,  // 174: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	38,  // 175: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	40,  // 176: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	42,  // 177: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	44,  // 178: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	124, // 179: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	125, // 180: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	126, // 181: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	127, // 182: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	128, // 183: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	129, // 184: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	130, // 185: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	131, // 186: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	132, // 187: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	133, // 188: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	134, // 189: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	135, // 190: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	48,  // 191: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	136, // 192: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	137, // 193: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	51,  // 194: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	138, // 195: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	139, // 196: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	140, // 197: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	141, // 198: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	142, // 199: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	56,  // 200: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	143, // 201: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	144, // 202: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	145, // 203: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	146, // 204: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	162, // [162:205] is the sub-list for method output_type
+	119, // [119:162] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -27,7 +27,8 @@ const (
 type Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// flat, superlinear, inverted, mixed-gpus, one-size, unfinished, or usage or stated if the source of a run gave it in Run.doubt.
+	// flat, rising, superlinear, jump, inverted, mixed-gpus, one-size, unfinished or weak-scaling, or else usage or stated
+	// if it is one of Run.doubts. More may be added.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What the runs show.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
@@ -43,12 +44,16 @@ type Doubt struct {
 	ConcernsOnlyPeers bool `protobuf:"varint,8,opt,name=concerns_only_peers,json=concernsOnlyPeers,proto3" json:"concerns_only_peers,omitempty"`
 	// The runs lack labels or a machine type, and cannot be approved until they have them.
 	Unlabelled bool `protobuf:"varint,9,opt,name=unlabelled,proto3" json:"unlabelled,omitempty"`
-	// guessed-reading, adopted-labels, only-measured, mixed-gpus or other. More may be added.
+	// As in RunDoubt, or other if the doubt is about the whole curve or in a client's words.
 	Reason string `protobuf:"bytes,180,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The job's core hours count each node, worker or GPU as one core, because its runs have no machine type.
 	AssumesCores bool `protobuf:"varint,181,opt,name=assumes_cores,json=assumesCores,proto3" json:"assumes_cores,omitempty"`
 	// How to correct the runs; may be empty.
-	Remedy        string `protobuf:"bytes,182,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	Remedy string `protobuf:"bytes,182,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// The job's owner has confirmed the runs, so the doubt only keeps them from being published.
+	Confirmed bool `protobuf:"varint,210,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
+	// A job that has one of these sizes and seeks the lowest cost may be resized despite the doubt. Each is spelled as in 8xm5.xlarge.
+	ExemptSizes   []string `protobuf:"bytes,211,rep,name=exempt_sizes,json=exemptSizes,proto3" json:"exempt_sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -167,6 +172,205 @@ func (x *Doubt) GetRemedy() string {
 	return ""
 }
 
+func (x *Doubt) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
+func (x *Doubt) GetExemptSizes() []string {
+	if x != nil {
+		return x.ExemptSizes
+	}
+	return nil
+}
+
+// RunDoubt is a reason that the source of a run gives to doubt it. It is never published.
+type RunDoubt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as guessed-reading, adopted-labels, only-measured, mixed-gpus or suspected-crash. The type DoubtReason of
+	// package model lists all of them, with the fields that each has. More may be added.
+	Reason        string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	Subject       string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Other         string `protobuf:"bytes,3,opt,name=other,proto3" json:"other,omitempty"`
+	Count         uint32 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
+	Asked         uint32 `protobuf:"varint,5,opt,name=asked,proto3" json:"asked,omitempty"`
+	Checksum      uint32 `protobuf:"fixed32,6,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunDoubt) Reset() {
+	*x = RunDoubt{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunDoubt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunDoubt) ProtoMessage() {}
+
+func (x *RunDoubt) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunDoubt.ProtoReflect.Descriptor instead.
+func (*RunDoubt) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RunDoubt) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RunDoubt) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *RunDoubt) GetOther() string {
+	if x != nil {
+		return x.Other
+	}
+	return ""
+}
+
+func (x *RunDoubt) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *RunDoubt) GetAsked() uint32 {
+	if x != nil {
+		return x.Asked
+	}
+	return 0
+}
+
+func (x *RunDoubt) GetChecksum() uint32 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+type ConfirmRunsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	// Withdraw the confirmation.
+	Undo          bool `protobuf:"varint,2,opt,name=undo,proto3" json:"undo,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmRunsRequest) Reset() {
+	*x = ConfirmRunsRequest{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmRunsRequest) ProtoMessage() {}
+
+func (x *ConfirmRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmRunsRequest.ProtoReflect.Descriptor instead.
+func (*ConfirmRunsRequest) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ConfirmRunsRequest) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *ConfirmRunsRequest) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+type ConfirmRunsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The doubts that no longer keep the job's size or, after undo, that keep it again.
+	Doubts        []*Doubt `protobuf:"bytes,1,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmRunsResponse) Reset() {
+	*x = ConfirmRunsResponse{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmRunsResponse) ProtoMessage() {}
+
+func (x *ConfirmRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmRunsResponse.ProtoReflect.Descriptor instead.
+func (*ConfirmRunsResponse) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ConfirmRunsResponse) GetDoubts() []*Doubt {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
+}
+
 type ListDoubtsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty is all jobs.
@@ -177,7 +381,7 @@ type ListDoubtsRequest struct {
 
 func (x *ListDoubtsRequest) Reset() {
 	*x = ListDoubtsRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -189,7 +393,7 @@ func (x *ListDoubtsRequest) String() string {
 func (*ListDoubtsRequest) ProtoMessage() {}
 
 func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -202,7 +406,7 @@ func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsRequest.ProtoReflect.Descriptor instead.
 func (*ListDoubtsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListDoubtsRequest) GetJobs() []string {
@@ -221,7 +425,7 @@ type ListDoubtsResponse struct {
 
 func (x *ListDoubtsResponse) Reset() {
 	*x = ListDoubtsResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -233,7 +437,7 @@ func (x *ListDoubtsResponse) String() string {
 func (*ListDoubtsResponse) ProtoMessage() {}
 
 func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -246,7 +450,7 @@ func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsResponse.ProtoReflect.Descriptor instead.
 func (*ListDoubtsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListDoubtsResponse) GetDoubts() []*Doubt {
@@ -265,7 +469,7 @@ type PublishJobRequest struct {
 
 func (x *PublishJobRequest) Reset() {
 	*x = PublishJobRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +481,7 @@ func (x *PublishJobRequest) String() string {
 func (*PublishJobRequest) ProtoMessage() {}
 
 func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +494,7 @@ func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobRequest.ProtoReflect.Descriptor instead.
 func (*PublishJobRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PublishJobRequest) GetJob() string {
@@ -313,7 +517,7 @@ type PublishJobResponse struct {
 
 func (x *PublishJobResponse) Reset() {
 	*x = PublishJobResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +529,7 @@ func (x *PublishJobResponse) String() string {
 func (*PublishJobResponse) ProtoMessage() {}
 
 func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +542,7 @@ func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobResponse.ProtoReflect.Descriptor instead.
 func (*PublishJobResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PublishJobResponse) GetState() string {
@@ -366,7 +570,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xea\x02\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xad\x03\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -381,7 +585,21 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"unlabelled\x12\x17\n" +
 	"\x06reason\x18\xb4\x01 \x01(\tR\x06reason\x12$\n" +
 	"\rassumes_cores\x18\xb5\x01 \x01(\bR\fassumesCores\x12\x17\n" +
-	"\x06remedy\x18\xb6\x01 \x01(\tR\x06remedy\"'\n" +
+	"\x06remedy\x18\xb6\x01 \x01(\tR\x06remedy\x12\x1d\n" +
+	"\tconfirmed\x18\xd2\x01 \x01(\bR\tconfirmed\x12\"\n" +
+	"\fexempt_sizes\x18\xd3\x01 \x03(\tR\vexemptSizes\"\x9a\x01\n" +
+	"\bRunDoubt\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x14\n" +
+	"\x05other\x18\x03 \x01(\tR\x05other\x12\x14\n" +
+	"\x05count\x18\x04 \x01(\rR\x05count\x12\x14\n" +
+	"\x05asked\x18\x05 \x01(\rR\x05asked\x12\x1a\n" +
+	"\bchecksum\x18\x06 \x01(\aR\bchecksum\":\n" +
+	"\x12ConfirmRunsRequest\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
+	"\x04undo\x18\x02 \x01(\bR\x04undo\"?\n" +
+	"\x13ConfirmRunsResponse\x12(\n" +
+	"\x06doubts\x18\x01 \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\"'\n" +
 	"\x11ListDoubtsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\">\n" +
 	"\x12ListDoubtsResponse\x12(\n" +
@@ -391,10 +609,11 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\x12PublishJobResponse\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x18\n" +
 	"\areasons\x18\x02 \x03(\tR\areasons\x12!\n" +
-	"\foperator_job\x18\x03 \x01(\tR\voperatorJob2\xa5\x01\n" +
+	"\foperator_job\x18\x03 \x01(\tR\voperatorJob2\xf3\x01\n" +
 	"\rReviewService\x12I\n" +
 	"\n" +
-	"ListDoubts\x12\x1c.karasu.v1.ListDoubtsRequest\x1a\x1d.karasu.v1.ListDoubtsResponse\x12I\n" +
+	"ListDoubts\x12\x1c.karasu.v1.ListDoubtsRequest\x1a\x1d.karasu.v1.ListDoubtsResponse\x12L\n" +
+	"\vConfirmRuns\x12\x1d.karasu.v1.ConfirmRunsRequest\x1a\x1e.karasu.v1.ConfirmRunsResponse\x12I\n" +
 	"\n" +
 	"PublishJob\x12\x1c.karasu.v1.PublishJobRequest\x1a\x1d.karasu.v1.PublishJobResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
@@ -410,25 +629,31 @@ func file_karasu_v1_doubt_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_doubt_proto_rawDescData
 }
 
-var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_karasu_v1_doubt_proto_goTypes = []any{
-	(*Doubt)(nil),              // 0: karasu.v1.Doubt
-	(*ListDoubtsRequest)(nil),  // 1: karasu.v1.ListDoubtsRequest
-	(*ListDoubtsResponse)(nil), // 2: karasu.v1.ListDoubtsResponse
-	(*PublishJobRequest)(nil),  // 3: karasu.v1.PublishJobRequest
-	(*PublishJobResponse)(nil), // 4: karasu.v1.PublishJobResponse
+	(*Doubt)(nil),               // 0: karasu.v1.Doubt
+	(*RunDoubt)(nil),            // 1: karasu.v1.RunDoubt
+	(*ConfirmRunsRequest)(nil),  // 2: karasu.v1.ConfirmRunsRequest
+	(*ConfirmRunsResponse)(nil), // 3: karasu.v1.ConfirmRunsResponse
+	(*ListDoubtsRequest)(nil),   // 4: karasu.v1.ListDoubtsRequest
+	(*ListDoubtsResponse)(nil),  // 5: karasu.v1.ListDoubtsResponse
+	(*PublishJobRequest)(nil),   // 6: karasu.v1.PublishJobRequest
+	(*PublishJobResponse)(nil),  // 7: karasu.v1.PublishJobResponse
 }
 var file_karasu_v1_doubt_proto_depIdxs = []int32{
-	0, // 0: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
-	1, // 1: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
-	3, // 2: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
-	2, // 3: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
-	4, // 4: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
-	3, // [3:5] is the sub-list for method output_type
-	1, // [1:3] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	0, // 0: karasu.v1.ConfirmRunsResponse.doubts:type_name -> karasu.v1.Doubt
+	0, // 1: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
+	4, // 2: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
+	2, // 3: karasu.v1.ReviewService.ConfirmRuns:input_type -> karasu.v1.ConfirmRunsRequest
+	6, // 4: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
+	5, // 5: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
+	3, // 6: karasu.v1.ReviewService.ConfirmRuns:output_type -> karasu.v1.ConfirmRunsResponse
+	7, // 7: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
+	5, // [5:8] is the sub-list for method output_type
+	2, // [2:5] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_doubt_proto_init() }
@@ -442,7 +667,7 @@ func file_karasu_v1_doubt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_doubt_proto_rawDesc), len(file_karasu_v1_doubt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

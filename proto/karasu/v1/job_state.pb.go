@@ -51,6 +51,7 @@ type StoredJob struct {
 	UnreviewedRows []uint64 `protobuf:"fixed64,183,rep,packed,name=unreviewed_rows,json=unreviewedRows,proto3" json:"unreviewed_rows,omitempty"`
 	// The sizes that have changed their unit.
 	Respellings   []*StoredRespelling `protobuf:"bytes,184,rep,name=respellings,proto3" json:"respellings,omitempty"`
+	Confirmation  *StoredConfirmation `protobuf:"bytes,210,opt,name=confirmation,proto3" json:"confirmation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -179,6 +180,13 @@ func (x *StoredJob) GetUnreviewedRows() []uint64 {
 func (x *StoredJob) GetRespellings() []*StoredRespelling {
 	if x != nil {
 		return x.Respellings
+	}
+	return nil
+}
+
+func (x *StoredJob) GetConfirmation() *StoredConfirmation {
+	if x != nil {
+		return x.Confirmation
 	}
 	return nil
 }
@@ -313,6 +321,106 @@ func (x *StoredRespelling) GetFirstScaleOut() uint32 {
 	return 0
 }
 
+// StoredConfirmation is the owner's word that some doubted runs are right.
+type StoredConfirmation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The keys of the doubts.
+	Doubts []string `protobuf:"bytes,1,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// A sample of the runtimes that counted then, for each size.
+	Sizes         []*ConfirmedRuntimes `protobuf:"bytes,2,rep,name=sizes,proto3" json:"sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredConfirmation) Reset() {
+	*x = StoredConfirmation{}
+	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredConfirmation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredConfirmation) ProtoMessage() {}
+
+func (x *StoredConfirmation) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredConfirmation.ProtoReflect.Descriptor instead.
+func (*StoredConfirmation) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StoredConfirmation) GetDoubts() []string {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
+}
+
+func (x *StoredConfirmation) GetSizes() []*ConfirmedRuntimes {
+	if x != nil {
+		return x.Sizes
+	}
+	return nil
+}
+
+// ConfirmedRuntimes are those of one size. A run that did not complete has 0.
+type ConfirmedRuntimes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seconds       []float64              `protobuf:"fixed64,1,rep,packed,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmedRuntimes) Reset() {
+	*x = ConfirmedRuntimes{}
+	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmedRuntimes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmedRuntimes) ProtoMessage() {}
+
+func (x *ConfirmedRuntimes) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmedRuntimes.ProtoReflect.Descriptor instead.
+func (*ConfirmedRuntimes) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ConfirmedRuntimes) GetSeconds() []float64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return nil
+}
+
 // StoredChoice names a job's current workload, until a later run is in another.
 type StoredChoice struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -326,7 +434,7 @@ type StoredChoice struct {
 
 func (x *StoredChoice) Reset() {
 	*x = StoredChoice{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +446,7 @@ func (x *StoredChoice) String() string {
 func (*StoredChoice) ProtoMessage() {}
 
 func (x *StoredChoice) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[3]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +459,7 @@ func (x *StoredChoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredChoice.ProtoReflect.Descriptor instead.
 func (*StoredChoice) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StoredChoice) GetWorkload() *JobLabels {
@@ -396,7 +504,7 @@ type StoredVersion struct {
 
 func (x *StoredVersion) Reset() {
 	*x = StoredVersion{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +516,7 @@ func (x *StoredVersion) String() string {
 func (*StoredVersion) ProtoMessage() {}
 
 func (x *StoredVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[4]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +529,7 @@ func (x *StoredVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
 func (*StoredVersion) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StoredVersion) GetWorkload() *JobLabels {
@@ -486,7 +594,8 @@ type StoredLoan struct {
 	// What they had before, and what they got.
 	Own      *JobLabels `protobuf:"bytes,1,opt,name=own,proto3" json:"own,omitempty"`
 	Borrowed *JobLabels `protobuf:"bytes,2,opt,name=borrowed,proto3" json:"borrowed,omitempty"`
-	OwnDoubt string     `protobuf:"bytes,3,opt,name=own_doubt,json=ownDoubt,proto3" json:"own_doubt,omitempty"`
+	// The keys of the doubts that they had before.
+	OwnDoubts []string `protobuf:"bytes,3,rep,name=own_doubts,json=ownDoubts,proto3" json:"own_doubts,omitempty"`
 	// Their sorted marks.
 	Runs []uint64 `protobuf:"fixed64,4,rep,packed,name=runs,proto3" json:"runs,omitempty"`
 	// The labels are those of a search, and are restored if it is deleted without a completed trial.
@@ -497,7 +606,7 @@ type StoredLoan struct {
 
 func (x *StoredLoan) Reset() {
 	*x = StoredLoan{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +618,7 @@ func (x *StoredLoan) String() string {
 func (*StoredLoan) ProtoMessage() {}
 
 func (x *StoredLoan) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[5]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +631,7 @@ func (x *StoredLoan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredLoan.ProtoReflect.Descriptor instead.
 func (*StoredLoan) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StoredLoan) GetOwn() *JobLabels {
@@ -539,11 +648,11 @@ func (x *StoredLoan) GetBorrowed() *JobLabels {
 	return nil
 }
 
-func (x *StoredLoan) GetOwnDoubt() string {
+func (x *StoredLoan) GetOwnDoubts() []string {
 	if x != nil {
-		return x.OwnDoubt
+		return x.OwnDoubts
 	}
-	return ""
+	return nil
 }
 
 func (x *StoredLoan) GetRuns() []uint64 {
@@ -567,12 +676,12 @@ type StoredMove struct {
 	ToJob   string                 `protobuf:"bytes,2,opt,name=to_job,json=toJob,proto3" json:"to_job,omitempty"`
 	From    *JobLabels             `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
 	To      *JobLabels             `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
-	// The doubt that runs without one get if their topic changes.
+	// The key of the doubt that runs without one get if their topic changes.
 	Doubt      string  `protobuf:"bytes,5,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	UnixMillis float64 `protobuf:"fixed64,6,opt,name=unix_millis,json=unixMillis,proto3" json:"unix_millis,omitempty"`
 	// Runs first take their size_without_gpus, to which "from" then refers.
 	IgnoresGpus bool `protobuf:"varint,7,opt,name=ignores_gpus,json=ignoresGpus,proto3" json:"ignores_gpus,omitempty"`
-	// The doubt of each run whose size changes, unless it has one that does more than await a confirmation of its reading.
+	// The key of a doubt for each run whose size changes.
 	Contradiction string `protobuf:"bytes,8,opt,name=contradiction,proto3" json:"contradiction,omitempty"`
 	// The machine type that the user has named. Runs with an allocation move to it, and then derive their sizes again.
 	NamedMachineType string `protobuf:"bytes,9,opt,name=named_machine_type,json=namedMachineType,proto3" json:"named_machine_type,omitempty"`
@@ -582,7 +691,7 @@ type StoredMove struct {
 
 func (x *StoredMove) Reset() {
 	*x = StoredMove{}
-	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -594,7 +703,7 @@ func (x *StoredMove) String() string {
 func (*StoredMove) ProtoMessage() {}
 
 func (x *StoredMove) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_job_state_proto_msgTypes[6]
+	mi := &file_karasu_v1_job_state_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -607,7 +716,7 @@ func (x *StoredMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMove.ProtoReflect.Descriptor instead.
 func (*StoredMove) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_job_state_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StoredMove) GetFromJob() string {
@@ -677,7 +786,7 @@ var File_karasu_v1_job_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\n" +
-	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\x96\x05\n" +
+	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\xda\x05\n" +
 	"\tStoredJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x121\n" +
 	"\acurrent\x18\x02 \x01(\v2\x17.karasu.v1.StoredChoiceR\acurrent\x124\n" +
@@ -692,7 +801,8 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\rpending_sizes\x18\xb5\x01 \x01(\bR\fpendingSizes\x12;\n" +
 	"\vinterrupted\x18\xb6\x01 \x03(\v2\x18.karasu.v1.StoredAttemptR\vinterrupted\x12(\n" +
 	"\x0funreviewed_rows\x18\xb7\x01 \x03(\x06R\x0eunreviewedRows\x12>\n" +
-	"\vrespellings\x18\xb8\x01 \x03(\v2\x1b.karasu.v1.StoredRespellingR\vrespellings\"}\n" +
+	"\vrespellings\x18\xb8\x01 \x03(\v2\x1b.karasu.v1.StoredRespellingR\vrespellings\x12B\n" +
+	"\fconfirmation\x18\xd2\x01 \x01(\v2\x1d.karasu.v1.StoredConfirmationR\fconfirmation\"}\n" +
 	"\rStoredAttempt\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\tR\x05jobId\x12,\n" +
 	"\x12start_unix_seconds\x18\x02 \x01(\x03R\x10startUnixSeconds\x12'\n" +
@@ -701,7 +811,12 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +
 	"\x12first_machine_type\x18\x03 \x01(\tR\x10firstMachineType\x12&\n" +
-	"\x0ffirst_scale_out\x18\x04 \x01(\rR\rfirstScaleOut\"y\n" +
+	"\x0ffirst_scale_out\x18\x04 \x01(\rR\rfirstScaleOut\"`\n" +
+	"\x12StoredConfirmation\x12\x16\n" +
+	"\x06doubts\x18\x01 \x03(\tR\x06doubts\x122\n" +
+	"\x05sizes\x18\x02 \x03(\v2\x1c.karasu.v1.ConfirmedRuntimesR\x05sizes\"-\n" +
+	"\x11ConfirmedRuntimes\x12\x18\n" +
+	"\aseconds\x18\x01 \x03(\x01R\aseconds\"y\n" +
 	"\fStoredChoice\x120\n" +
 	"\bworkload\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\bworkload\x12\x1f\n" +
 	"\vunix_millis\x18\x02 \x01(\x01R\n" +
@@ -717,12 +832,13 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\x0fearlier_command\x18\a \x01(\fR\x0eearlierCommand\x12\x1f\n" +
 	"\vshared_runs\x18\b \x03(\x06R\n" +
 	"sharedRunsB\x16\n" +
-	"\x14_resumes_unix_millis\"\xb6\x01\n" +
+	"\x14_resumes_unix_millis\"\xb8\x01\n" +
 	"\n" +
 	"StoredLoan\x12&\n" +
 	"\x03own\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\x03own\x120\n" +
-	"\bborrowed\x18\x02 \x01(\v2\x14.karasu.v1.JobLabelsR\bborrowed\x12\x1b\n" +
-	"\town_doubt\x18\x03 \x01(\tR\bownDoubt\x12\x12\n" +
+	"\bborrowed\x18\x02 \x01(\v2\x14.karasu.v1.JobLabelsR\bborrowed\x12\x1d\n" +
+	"\n" +
+	"own_doubts\x18\x03 \x03(\tR\townDoubts\x12\x12\n" +
 	"\x04runs\x18\x04 \x03(\x06R\x04runs\x12\x1d\n" +
 	"\n" +
 	"for_search\x18\x05 \x01(\bR\tforSearch\"\xbc\x02\n" +
@@ -751,38 +867,42 @@ func file_karasu_v1_job_state_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_job_state_proto_rawDescData
 }
 
-var file_karasu_v1_job_state_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_karasu_v1_job_state_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_karasu_v1_job_state_proto_goTypes = []any{
-	(*StoredJob)(nil),        // 0: karasu.v1.StoredJob
-	(*StoredAttempt)(nil),    // 1: karasu.v1.StoredAttempt
-	(*StoredRespelling)(nil), // 2: karasu.v1.StoredRespelling
-	(*StoredChoice)(nil),     // 3: karasu.v1.StoredChoice
-	(*StoredVersion)(nil),    // 4: karasu.v1.StoredVersion
-	(*StoredLoan)(nil),       // 5: karasu.v1.StoredLoan
-	(*StoredMove)(nil),       // 6: karasu.v1.StoredMove
-	(*BillingRates)(nil),     // 7: karasu.v1.BillingRates
-	(*JobLabels)(nil),        // 8: karasu.v1.JobLabels
+	(*StoredJob)(nil),          // 0: karasu.v1.StoredJob
+	(*StoredAttempt)(nil),      // 1: karasu.v1.StoredAttempt
+	(*StoredRespelling)(nil),   // 2: karasu.v1.StoredRespelling
+	(*StoredConfirmation)(nil), // 3: karasu.v1.StoredConfirmation
+	(*ConfirmedRuntimes)(nil),  // 4: karasu.v1.ConfirmedRuntimes
+	(*StoredChoice)(nil),       // 5: karasu.v1.StoredChoice
+	(*StoredVersion)(nil),      // 6: karasu.v1.StoredVersion
+	(*StoredLoan)(nil),         // 7: karasu.v1.StoredLoan
+	(*StoredMove)(nil),         // 8: karasu.v1.StoredMove
+	(*BillingRates)(nil),       // 9: karasu.v1.BillingRates
+	(*JobLabels)(nil),          // 10: karasu.v1.JobLabels
 }
 var file_karasu_v1_job_state_proto_depIdxs = []int32{
-	3,  // 0: karasu.v1.StoredJob.current:type_name -> karasu.v1.StoredChoice
-	4,  // 1: karasu.v1.StoredJob.versions:type_name -> karasu.v1.StoredVersion
-	5,  // 2: karasu.v1.StoredJob.loans:type_name -> karasu.v1.StoredLoan
-	6,  // 3: karasu.v1.StoredJob.log_moves:type_name -> karasu.v1.StoredMove
-	6,  // 4: karasu.v1.StoredJob.pending_move:type_name -> karasu.v1.StoredMove
-	7,  // 5: karasu.v1.StoredJob.billing:type_name -> karasu.v1.BillingRates
+	5,  // 0: karasu.v1.StoredJob.current:type_name -> karasu.v1.StoredChoice
+	6,  // 1: karasu.v1.StoredJob.versions:type_name -> karasu.v1.StoredVersion
+	7,  // 2: karasu.v1.StoredJob.loans:type_name -> karasu.v1.StoredLoan
+	8,  // 3: karasu.v1.StoredJob.log_moves:type_name -> karasu.v1.StoredMove
+	8,  // 4: karasu.v1.StoredJob.pending_move:type_name -> karasu.v1.StoredMove
+	9,  // 5: karasu.v1.StoredJob.billing:type_name -> karasu.v1.BillingRates
 	1,  // 6: karasu.v1.StoredJob.interrupted:type_name -> karasu.v1.StoredAttempt
 	2,  // 7: karasu.v1.StoredJob.respellings:type_name -> karasu.v1.StoredRespelling
-	8,  // 8: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
-	8,  // 9: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
-	8,  // 10: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
-	8,  // 11: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
-	8,  // 12: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
-	8,  // 13: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	3,  // 8: karasu.v1.StoredJob.confirmation:type_name -> karasu.v1.StoredConfirmation
+	4,  // 9: karasu.v1.StoredConfirmation.sizes:type_name -> karasu.v1.ConfirmedRuntimes
+	10, // 10: karasu.v1.StoredChoice.workload:type_name -> karasu.v1.JobLabels
+	10, // 11: karasu.v1.StoredVersion.workload:type_name -> karasu.v1.JobLabels
+	10, // 12: karasu.v1.StoredLoan.own:type_name -> karasu.v1.JobLabels
+	10, // 13: karasu.v1.StoredLoan.borrowed:type_name -> karasu.v1.JobLabels
+	10, // 14: karasu.v1.StoredMove.from:type_name -> karasu.v1.JobLabels
+	10, // 15: karasu.v1.StoredMove.to:type_name -> karasu.v1.JobLabels
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_job_state_proto_init() }
@@ -792,14 +912,14 @@ func file_karasu_v1_job_state_proto_init() {
 	}
 	file_karasu_v1_jobs_proto_init()
 	file_karasu_v1_pricing_proto_init()
-	file_karasu_v1_job_state_proto_msgTypes[4].OneofWrappers = []any{}
+	file_karasu_v1_job_state_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_job_state_proto_rawDesc), len(file_karasu_v1_job_state_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -51,10 +51,10 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.account.StatesDoubts = t.account.StatesDoubts || p.get(record, "run_doubt") != ""
 		t.hasDates = t.hasDates || t.mayBeDate(p.get(record, "start"))
 		if t.account.Unconfirmed {
-			r.Doubt = t.account.Doubt
+			r.Doubts = model.Doubts{t.account.Doubt}.With(r.Doubts...)
 		}
 		t.separateRepeat(record, &r)
-		if t.ambiguity != "" {
+		if t.ambiguity.Exists() {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
 		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))

@@ -161,7 +161,7 @@ func (t *Table) readGlueWorkers(p *plan, record []string, r *model.Run) error {
 	sizeIsCeiling := run.MeanWorkers() > 0 && share < minFixedShare
 	if sizeIsCeiling {
 		r.HeldShare = cmp.Or(r.HeldShare, max(share, minHeldShare))
-		r.Doubt = cmp.Or(r.Doubt, doubtOf("DPUSeconds", "shows that the number of workers was only a maximum"))
+		r.Doubts = r.Doubts.With(model.DoubtOf(model.DoubtMaximumWorkers, "DPUSeconds"))
 	}
 	return nil
 }

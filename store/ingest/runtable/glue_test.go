@@ -42,8 +42,8 @@ func TestAGlueRunCostsItsDPUSeconds(t *testing.T) {
 			}
 			got := catalog.Builtin().LoggedRate("aws-glue", machine, r.Billing).Cost(r.MeanScaleOut(), r.RuntimeSeconds)
 			want := rate.usdPerDPUHour * dpuSeconds / 3600
-			if math.Abs(got/want-1) > 0.001 || (r.Doubt != "") != (share < 1) {
-				t.Fatalf("%s costs $%.2f, want $%.2f; its doubt is %q", row, got, want, r.Doubt)
+			if math.Abs(got/want-1) > 0.001 || (len(r.Doubts) > 0) != (share < 1) {
+				t.Fatalf("%s costs $%.2f, want $%.2f; its doubt is %q", row, got, want, r.Doubts)
 			}
 		}
 	}

@@ -128,9 +128,9 @@ func (t *Table) holdUnclearCells(p *plan, record []string, r model.Run) {
 	nodeHasGPUs := c.nodeSize(r.Workload.Infrastructure, r.Configuration.MachineType).GPUs > 0
 	switch {
 	case reading.isUnclear:
-		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "may count the GPUs of each node or of all nodes"))
+		t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtGPUsPerNode, p.names[c.at]))
 	case nodeHasGPUs && isCPU(c.gpusIn(record).name):
-		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[c.at], "has a run without a GPU on a machine type with GPUs"))
+		t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtRunWithoutGPU, p.names[c.at]))
 		t.notes = appendNew(t.notes, []string{"a run without a GPU is on a machine type with GPUs, so its job is held; " +
 			"delete the job's runs, and import the table without that row, or with a column machine_type"})
 	}

@@ -62,7 +62,7 @@ func TestAReadingSaysThatABareModelIsAWholeMachine(t *testing.T) {
 func TestAColumnOfModelsWithoutCountsIsCheckedAgainstTheCatalog(t *testing.T) {
 	for gpu, isDoubted := range map[string]bool{"A100": true, "V100": false} {
 		g := readGPUs(t, "gpu,nodes,runtime_s\n"+gpu+",1,1000\n"+gpu+",2,520", inLab("machine_type", "volta"))
-		if g.err != nil || (g.runs[0].Doubt != "") != isDoubted {
+		if g.err != nil || (len(g.runs[0].Doubts) > 0) != isDoubted {
 			t.Errorf("%s on a node with V100s gives %+v and the error %v", gpu, g.runs, g.err)
 		}
 	}

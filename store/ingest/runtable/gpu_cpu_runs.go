@@ -33,7 +33,7 @@ func (t *Table) holdUnaccountedGPUs(p *plan, record []string, r model.Run) {
 	if _, isInCores := p.sizeOfRunWithoutGPUs(record); !isInCores || p.gpus.namesSomeGPU || t.opts.OnContradiction == nil {
 		return
 	}
-	t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "names no GPU, although the job had some before"))
+	t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtLostGPUs, p.names[p.gpus.at]))
 	t.notes = appendNew(t.notes, []string{"no row names a GPU, so the runs of a job that is stored in GPUs count cores and are held; " +
 		"if they had GPUs, the site does not account for them, and you should delete these runs"})
 }

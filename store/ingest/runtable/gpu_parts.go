@@ -291,7 +291,7 @@ func (t *Table) holdUncountedGPUs(p *plan, record []string, r model.Run) {
 	}
 	size := jobOnMachine{r.Workload.Job, r.Configuration.String()}
 	if t.gpuCounts[size] = cmp.Or(t.gpuCounts[size], count); t.gpuCounts[size] != count {
-		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of GPUs for one size"))
+		t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtVaryingGPUs, p.names[p.gpus.at]))
 		t.notes = appendNew(t.notes, []string{"runs of one size had different numbers of GPUs, so their job is held; to keep them apart, " +
 			"give the catalog's machine types their GPUs, as karasu catalog slurm does, and import again with --replace"})
 	}
@@ -312,7 +312,7 @@ func (t *Table) holdUncountedCPUs(p *plan, record []string, r model.Run) {
 	cpus, size := parseTRES(value(record, p.gpus.at)).cpus, jobOnMachine{r.Workload.Job, r.Configuration.String()}
 	first := cmp.Or(t.cpuCounts[size], cpus)
 	if t.cpuCounts[size] = first; cpus > 0 && max(first, cpus) >= 2*min(first, cpus) {
-		t.opts.OnContradiction(r.Workload.Job, doubtOf(p.names[p.gpus.at], "has several numbers of CPUs for one size"))
+		t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtVaryingCPUs, p.names[p.gpus.at]))
 		t.notes = appendNew(t.notes, []string{"runs on the same GPUs had different numbers of CPUs, so their job is held; " +
 			"if it varies only those, import again with --size NCPUS=cores --replace"})
 	}

@@ -26,7 +26,7 @@ func readGPUs(t testing.TB, text string, o runtable.Options) guessed {
 	if o.StoredOn == nil {
 		o.StoredOn = func(string) string { return "" }
 	}
-	o.OnContradiction = func(job, _ string) { g.held[job] = true }
+	o.OnContradiction = func(job string, _ model.Doubt) { g.held[job] = true }
 	o.WithGPUs = func(_, partition, _ string) string { return partition }
 	o.NodeSize = func(infrastructure, machineType string) runtable.NodeSize {
 		if infrastructure == "lab" && strings.HasPrefix(machineType, largeNodePrefix) {
@@ -200,7 +200,7 @@ func TestADumpOfSacctCountsGPUs(t *testing.T) {
 	} {
 		g := readGPUs(t, c.dump, c.options)
 		got := ranking(g)
-		if isDoubted := func(r model.Run) bool { return r.Doubt != "" && r.Workload.Topic().IsLabelled() }; slices.ContainsFunc(g.runs, isDoubted) {
+		if isDoubted := func(r model.Run) bool { return len(r.Doubts) > 0 && r.Workload.Topic().IsLabelled() }; slices.ContainsFunc(g.runs, isDoubted) {
 			got += " (doubted)"
 		}
 		if got != c.want {

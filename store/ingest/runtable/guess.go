@@ -53,9 +53,9 @@ type Account struct {
 	Tool string `json:"tool,omitempty"`
 	// Job is the name that the file gave to its rows, or "" if they had one.
 	Job string `json:"job,omitempty"`
-	// File is the table's name without its folder, and Doubt its [model.GuessedReading].
-	File  string `json:"-"`
-	Doubt string `json:"-"`
+	// File is the table's name without its folder, and Doubt the one that the runs of a guess at it have.
+	File  string      `json:"-"`
+	Doubt model.Doubt `json:"-"`
 	// StatesDoubts is true if the table has the doubts of its runs, as an export does.
 	StatesDoubts bool `json:"-"`
 	// Checksum identifies the job's name and the first rows.
@@ -83,7 +83,8 @@ func (t *Table) identify(p *plan, s *sample) {
 		checksum = checksumOf(checksum, row.record)
 	}
 	t.account.File, t.account.Checksum = filepath.Base(t.name()), checksum
-	t.account.Doubt = model.GuessedReading(t.account.File, checksum)
+	t.account.Doubt = model.DoubtOf(model.DoubtGuessedReading, t.account.File)
+	t.account.Doubt.Checksum = checksum
 }
 
 // completeOptions reads the first rows, and fills in the time, the size and the labels that the options lack.

@@ -21,7 +21,9 @@ type guessed struct {
 	err     error
 }
 
-func (g guessed) isPublishable(r model.Run) bool { return r.Doubt == "" && !g.held[r.Workload.Job] }
+func (g guessed) isPublishable(r model.Run) bool {
+	return len(r.Doubts) == 0 && !g.held[r.Workload.Job]
+}
 
 // String lists the runs as "job: 1xnode=600 2xnode=320", or gives the error.
 func (g guessed) String() string {
@@ -52,7 +54,7 @@ func readGuessing(t testing.TB, text string, o runtable.Options) guessed {
 		o.StoredOn = func(string) string { return "" }
 	}
 	o.Guess, o.Clouds = true, []string{"lab"}
-	o.OnContradiction = func(job, _ string) { g.held[job] = true }
+	o.OnContradiction = func(job string, _ model.Doubt) { g.held[job] = true }
 	o.NodeSize = func(infrastructure, machineType string) runtable.NodeSize {
 		node, _, _ := strings.Cut(machineType, "-")
 		return map[string]runtable.NodeSize{"lab/std": {Cores: coresPerNode}, "lab/gpu8": {Cores: coresPerNode, GPUs: 8}}[infrastructure+"/"+node]

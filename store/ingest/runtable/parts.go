@@ -116,19 +116,16 @@ func (p *plan) countsPhysicalCores(r model.Run) bool {
 	return c != nil && c.halfNodes[r.Workload.Job] > 0 && !c.inParts[r.Workload.Job]
 }
 
-// doubtedCount returns a doubt if a run's count may be either physical cores or vCPUs, and otherwise "".
-func (p *plan) doubtedCount(r model.Run) string {
+// doubtedCount returns a doubt if a run's count may be either physical cores or vCPUs.
+func (p *plan) doubtedCount(r model.Run) model.Doubt {
 	if p.counted == nil || p.counted.halfNodes[r.Workload.Job] == 0 {
-		return ""
+		return model.Doubt{}
 	}
-	return doubtOf(p.counted.name, ambiguousCount)
+	return model.DoubtOf(model.DoubtPhysicalCores, p.counted.name)
 }
 
-// ambiguousCount ends the doubt about a count. It is stored.
-const ambiguousCount = "may count either physical cores or vCPUs"
-
 // HasAmbiguousCount reports whether a run is in doubt for want of [Options.PerNode].
-func HasAmbiguousCount(r model.Run) bool { return strings.HasSuffix(r.Doubt, ambiguousCount) }
+func HasAmbiguousCount(r model.Run) bool { return r.Doubts.Has(model.DoubtPhysicalCores) }
 
 // notes describes the conversion, and asks about the first job that may count physical cores.
 func (c *countColumn) notes() []string {

@@ -197,7 +197,7 @@ func TestCountsThatMayBePhysicalCoresAreHeld(t *testing.T) {
 			t.Fatal(c.name, err, report)
 		}
 		asks := strings.Contains(strings.Join(table.Notes(), "\n"), "--per-node 36")
-		if got, doubt := sizesOf(report.Runs), report.Runs[0].Doubt; got != c.want || (doubt != "") != c.held || asks != c.held {
+		if got, doubt := sizesOf(report.Runs), report.Runs[0].Doubts.Key(); got != c.want || (doubt != "") != c.held || asks != c.held {
 			t.Errorf("%s: %s, want %s; doubt %q; notes %q", c.name, got, c.want, doubt, table.Notes())
 		}
 	}

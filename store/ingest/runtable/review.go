@@ -94,7 +94,7 @@ func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, 
 	count := size.Columns[len(size.Columns)-1]
 	t.mixedBy = size.Columns
 	for _, job := range rows.jobs {
-		t.opts.OnContradiction(p.storedJob(job), doubtOf(count, "may be their size"))
+		t.opts.OnContradiction(p.storedJob(job), model.DoubtOf(model.DoubtHiddenSize, count))
 	}
 	t.note("all runs have one size, but their times fall with %q; if that is their size, add --size %s --replace, and otherwise --ignore %s",
 		model.Clip(count), shellQuoted(opts.Reading.Size+"="+cmp.Or(opts.Reading.SizeUnit, "UNIT")), shellQuoted(count))

@@ -1,7 +1,6 @@
 package runtable
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -145,7 +144,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if units.IsNull(get("runtime_s")) && r.RuntimeSeconds == 0 && r.Outcome != model.Failed {
 		return r, &model.FieldError{Field: "runtime_s", Problem: "is missing: only a failed run may omit it"}
 	}
-	r.Doubt = cmp.Or(r.Doubt, p.doubtedCount(r))
+	r.Doubts = r.Doubts.With(p.doubtedCount(r))
 	if p.perUnit() {
 		r = p.rate.runPerUnit(r)
 	}
@@ -154,7 +153,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 
 // provenance reads the columns that an export adds for runs made from logs and searches.
 func (p *plan) provenance(record []string, r *model.Run) (err error) {
-	r.Doubt = cmp.Or(plainName(p.get(record, "run_doubt")), p.doubtedSuccess(record, r.Outcome))
+	r.Doubts = model.ParseDoubts(plainName(p.get(record, "run_doubt"))).With(p.doubtedSuccess(record, r.Outcome))
 	r.GPUModel = plainName(p.get(record, "run_gpu_model"))
 	if s := p.get(record, "run_size_without_gpus"); !units.IsNull(s) {
 		if r.SizeWithoutGPUs, err = model.ParseConfiguration(s); err != nil {

@@ -164,7 +164,7 @@ func (t *Table) noteWeakSeries(p *plan, record []string, job string) {
 	for _, c := range p.series {
 		cell := lower(value(record, c.at))
 		if t.opts.OnContradiction != nil && strings.Contains(cell, "weak") && heading.StudyOf(cell) == heading.WeakScaling {
-			t.opts.OnContradiction(job, doubtOf(c.name, "calls them weak scaling, so they do unequal work"))
+			t.opts.OnContradiction(job, model.DoubtOf(model.DoubtWeakScaling, c.name))
 		}
 	}
 }
@@ -205,7 +205,7 @@ func (t *Table) holdMixedSeries(p *plan, rows completedRows, unused []guess.Colu
 	t.mixedBy = split.Columns
 	for _, c := range unused {
 		if slices.Contains(split.Columns, c.Name) {
-			t.hold(p, rows.jobsInWhichVaries(c), doubtOf(c.Name, unequalWork))
+			t.hold(p, rows.jobsInWhichVaries(c), model.DoubtOf(model.DoubtUnequalWork, c.Name))
 		}
 	}
 	ignore := strings.Replace(seriesFlag(split.Columns), "--series", "--ignore", 1)
@@ -213,7 +213,7 @@ func (t *Table) holdMixedSeries(p *plan, rows completedRows, unused []guess.Colu
 		ErrUnequalWork, quotedNames(split.Columns), split.Before, seriesFlag(slices.Concat(t.opts.Reading.Series, split.Columns)), ignore)
 }
 
-func (t *Table) hold(p *plan, jobs map[string]bool, doubt string) {
+func (t *Table) hold(p *plan, jobs map[string]bool, doubt model.Doubt) {
 	for job := range jobs {
 		t.opts.OnContradiction(p.storedJob(job), doubt)
 	}

@@ -96,17 +96,12 @@ func (p *plan) isResultOutOfMemory(record []string) bool {
 	return guess.IsOutOfMemory(p.resolve(record, "runtime_s", maxExpansion))
 }
 
-// doubtedSuccess returns a doubt if a column calls a successful row failed or stopped, and otherwise "".
-func (p *plan) doubtedSuccess(record []string, outcome model.Outcome) string {
+// doubtedSuccess returns a doubt if a column calls a successful row failed or stopped.
+func (p *plan) doubtedSuccess(record []string, outcome model.Outcome) model.Doubt {
 	for _, c := range p.states {
 		if stated, err := c.outcome(record); outcome == model.OK && err == nil && stated != model.OK {
-			return doubtOf(c.name, "calls runs unsuccessful that are stored as successes")
+			return model.DoubtOf(model.DoubtUnsuccessful, c.name)
 		}
 	}
-	return ""
-}
-
-// doubtOf returns a text for [model.Run.Doubt].
-func doubtOf(column, claim string) string {
-	return fmt.Sprintf("the column %q %s", model.Clip(column), claim)
+	return model.Doubt{}
 }

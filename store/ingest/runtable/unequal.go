@@ -15,9 +15,6 @@ import (
 // maxDescribed bounds the columns that an error or the notes describe in full.
 const maxDescribed = 3
 
-// unequalWork ends the doubt about a column. It is stored.
-const unequalWork = "shows that they do unequal work"
-
 // checkEqualWork names the columns which contradict equal work, in an error or else in notes. It also
 // adds notes about those that may.
 func (t *Table) checkEqualWork() error {
@@ -64,7 +61,7 @@ func (t *Table) checkEqualWork() error {
 func (t *Table) reportContradictions(c *unusedColumn, findings []equalwork.Finding) {
 	for _, f := range findings {
 		if t.opts.OnContradiction != nil && f.Evidence != equalwork.Weak && !f.InHistory {
-			t.opts.OnContradiction(c.jobs[f.Series], doubtOf(c.name, unequalWork))
+			t.opts.OnContradiction(c.jobs[f.Series], model.DoubtOf(model.DoubtUnequalWork, c.name))
 		}
 	}
 }

@@ -143,7 +143,7 @@ func valuesOf(r model.Run) runValues {
 		Job: w.Job, Dataset: w.Dataset, Topic: w.Topic().String(), Arguments: strings.Join(arguments, " "),
 		Configuration: r.Configuration.String(), Start: r.Start.UTC(),
 		RuntimeSeconds: r.RuntimeSeconds, Outcome: r.Outcome.String(), InputBytes: w.InputBytes,
-		Timing: timing, Doubt: r.Doubt,
+		Timing: timing, Doubt: r.Doubts.Key(),
 	}
 }
 
@@ -190,7 +190,7 @@ func noteCorrections(a *cmdutil.App, prefix string, all []correction) {
 
 // onlyRelabels reports whether a guessed run has given way to the same result, which the new reading shows anyway.
 func (c correction) onlyRelabels() bool {
-	isGuess := c.Resolution == replaced && model.IsGuessedReading(c.Stored.Doubt)
+	isGuess := c.Resolution == replaced && model.ParseDoubts(c.Stored.Doubt).Has(model.DoubtGuessedReading)
 	return isGuess && !c.DeletedUtilisation && c.Stored.RuntimeSeconds == c.Imported[0].RuntimeSeconds
 }
 

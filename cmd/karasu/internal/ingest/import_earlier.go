@@ -29,7 +29,7 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 	var candidates []model.Run
 	withoutGuesses := func(yield func(model.Run, error) bool) {
 		for run, err := range table.jobs.storedRuns(a.Ctx, daemon) {
-			isGuessed := model.IsGuessedReading(run.Doubt)
+			isGuessed := run.Doubts.Has(model.DoubtGuessedReading)
 			if table.rowJobs[run.Workload.Job] && (isGuessed || !table.account.ByNames()) {
 				candidates = append(candidates, run)
 			}
@@ -65,7 +65,7 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 	})
 	if c.Replace { // the user has measured the file's rows again
 		candidates = slices.DeleteFunc(candidates, func(run model.Run) bool {
-			return model.IsGuessedReadingOf(table.account.File, run.Doubt) && !run.Workload.Topic().IsLabelled()
+			return slices.ContainsFunc(run.Doubts, table.account.IsGuessAtFile) && !run.Workload.Topic().IsLabelled()
 		})
 	}
 	return compared, earlier, table.checkJobsAreFree(rows, candidates, pairs)
@@ -119,8 +119,8 @@ func (c importTable) runsOfRelatedJobs(a *cmdutil.App, daemon cmdutil.Daemon, ta
 		if err != nil {
 			return nil, err
 		}
-		isConfirmed := !model.IsGuessedReading(run.Doubt)
-		if model.IsGuessedReadingOf(table.account.File, run.Doubt) || isConfirmed && hasOtherSeries(run.Workload.Job) {
+		isConfirmed := !run.Doubts.Has(model.DoubtGuessedReading)
+		if slices.ContainsFunc(run.Doubts, table.account.IsGuessAtFile) || isConfirmed && hasOtherSeries(run.Workload.Job) {
 			runs = append(runs, run)
 		}
 	}
@@ -130,7 +130,7 @@ func (c importTable) runsOfRelatedJobs(a *cmdutil.App, daemon cmdutil.Daemon, ta
 // add decides between a stored run and its row. It returns false if they do not differ in their reading.
 func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *comparedTable) bool {
 	stored, row := pair.Stored[0], pair.Rows[0]
-	wasGuessed, isGuessed := model.IsGuessedReading(stored.Doubt), model.IsGuessedReading(row.Doubt)
+	wasGuessed, isGuessed := stored.Doubts.Has(model.DoubtGuessedReading), row.Doubts.Has(model.DoubtGuessedReading)
 	wasLabelled, isLabelled := stored.Workload.Topic().IsLabelled(), row.Workload.Topic().IsLabelled()
 	isSame := len(pair.Stored) == 1 && conflict.IsSameRun(stored, row)
 	e.isConfirmed = e.isConfirmed || !wasGuessed
@@ -138,7 +138,7 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	hasAdoptedLabels := countLabels(stored) > countLabels(row)
 	undoesAdoption := hasAdoptedLabels && hasSameResult
 	dropsLabels := wasLabelled && !isLabelled || undoesAdoption
-	repeatsGuess := isSame && isGuessed && (wasLabelled || stored.Doubt == row.Doubt)
+	repeatsGuess := isSame && isGuessed && (wasLabelled || slices.Equal(stored.Doubts, row.Doubts))
 	confirmsGuess := isSame || countsGPUsOnSameNode(stored, row)
 	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
 	switch {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -38,7 +37,7 @@ type versionStart struct {
 
 // add is [runtable.Options.OnJobState].
 func (all exportedJobs) add(row model.Run, laterVersions string, isRetracted bool) error {
-	isMarked := row.Doubt == job.EarlierVersionDoubt
+	isMarked := row.Doubts.Has(model.DoubtEarlierVersion)
 	if laterVersions == "" && !isRetracted && !isMarked {
 		return nil
 	}

@@ -107,9 +107,9 @@ func (t *seriesTally) add(r model.Run) {
 	s.Runs++
 }
 
-func (t *seriesTally) list(contradicted map[string]string) []*seriesRange {
+func (t *seriesTally) list(contradicted map[string]model.Doubt) []*seriesRange {
 	for _, s := range t.ordered {
-		s.UnequalWork = contradicted[s.Job] != ""
+		s.UnequalWork = contradicted[s.Job].Exists()
 	}
 	return t.ordered
 }

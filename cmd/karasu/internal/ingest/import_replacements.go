@@ -61,7 +61,7 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict) er
 // onlyUpdatesChecksum reports whether a guessed run is stored again only because other lines of its file have changed.
 func onlyUpdatesChecksum(found conflict.Conflict) bool {
 	stored, row := found.Stored[0], found.Rows[0]
-	staysGuessed := model.IsGuessedReading(stored.Doubt) && model.IsGuessedReading(row.Doubt)
+	staysGuessed := stored.Doubts.Has(model.DoubtGuessedReading) && row.Doubts.Has(model.DoubtGuessedReading)
 	hasUtilisation := stored.Metrics != model.Metrics{}
 	return staysGuessed && !hasUtilisation && len(found.Stored) == 1 && conflict.IsSameRun(stored, row)
 }

@@ -49,7 +49,7 @@ func (jobs jobsOnGPUParts) add(row model.Run) {
 
 // holdBesideWholeNodes doubts the jobs that have such runs from another time, which this dump cannot correct.
 // A run with a model of GPU comes from a release that counts them.
-func (jobs jobsOnGPUParts) holdBesideWholeNodes(stored *storedUnits, prefix string, contradicted map[string]string) {
+func (jobs jobsOnGPUParts) holdBesideWholeNodes(stored *storedUnits, prefix string, contradicted map[string]model.Doubt) {
 	for _, job := range slices.Sorted(maps.Keys(jobs)) {
 		rows := jobs[job]
 		staysUncounted := func(message *karasuv1.Run) bool {
@@ -59,7 +59,7 @@ func (jobs jobsOnGPUParts) holdBesideWholeNodes(stored *storedUnits, prefix stri
 			return err == nil && run.Outcome == model.OK && mayBeUncounted && isOfOtherTime
 		}
 		if len(rows.nodes) > 0 && stored.machineType(job) != "" && slices.ContainsFunc(stored.recentRuns(job), staysUncounted) {
-			contradicted[job] = cmp.Or(contradicted[job], model.UncountedGPUsDoubt)
+			contradicted[job] = cmp.Or(contradicted[job], model.Doubt{Reason: model.DoubtUncountedGPUs})
 			stored.a.Note("%sthe job %q has runs on whole nodes that may have had only some of their GPUs, so its new runs are held; "+
 				"import all of its dumps as one table, with --replace", prefix, report.Clean(job))
 		}

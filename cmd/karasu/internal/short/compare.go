@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
+
+	"github.com/karasu-project/karasu/model"
 )
 
 const (
@@ -18,21 +19,6 @@ const (
 	clearlySuperlinear = 1.1
 )
 
-// Doubt is a reason not to trust the speeds of a study. Its values are stored with runs.
-type Doubt string
-
-// The doubts.
-const (
-	Drifts         Doubt = "the job's speed changes as it runs, so its beginning may not show how it scales; start from a later checkpoint, or raise --trial-time"
-	OtherStages    Doubt = "the short trials measured different stages of the job; study its longest stage alone, or give --progress a pattern that only that stage prints"
-	EndsEarly      Doubt = "the job ended early on some size, as it would after a crash without an exit code; see the output of the trials, and if its work was done, state that with --work"
-	CountsRanks    Doubt = "the counted lines multiply faster than the size, as they would if every rank printed them; give --progress a pattern with a counter, or for the lines of one rank"
-	StepsDoNotGrow Doubt = "with --step-grows, the speed-up is better than linear, as it would be if the job had a fixed global batch; repeat the command with --no-step-grows"
-	FixedWorkers   Doubt = "the script seems to fix its size, and --step-grows would then show a speed-up that does not exist; correct the script, and add --restart"
-	UnseenWorkers  Doubt = "with --step-grows, GPUs that are idle or train separately would seem to scale perfectly, and nothing shows that they work together; check nvidia-smi and the number of workers in the log"
-	OtherTotal     Doubt = "the first trial misjudged how the steps of --work depend on the size; repeat the command, which corrects the runtimes without a new trial"
-)
-
 // SizedSpeed is a speed on some number of one machine type.
 type SizedSpeed struct {
 	Speed
@@ -40,7 +26,7 @@ type SizedSpeed struct {
 }
 
 // Compare is the function [Compare], after the checks that depend on how the plan counts work.
-func (p Plan) Compare(latest SizedSpeed, others []SizedSpeed) (_ Doubt, detail string) {
+func (p Plan) Compare(latest SizedSpeed, others []SizedSpeed) (_ model.DoubtReason, detail string) {
 	for _, other := range others {
 		smaller, larger := other, latest
 		if smaller.Size > larger.Size {
@@ -53,41 +39,36 @@ func (p Plan) Compare(latest SizedSpeed, others []SizedSpeed) (_ Doubt, detail s
 		a, b := smaller.Found.Total, larger.Found.Total
 		switch {
 		case !isSameTotal(a, b, 1) && !isSameTotal(a, b*growth, growth):
-			return OtherStages, fmt.Sprintf("size %d counts to %.0f, but size %d to %.0f", smaller.Size, a, larger.Size, b)
+			return model.DoubtOtherStages, fmt.Sprintf("size %d counts to %.0f, but size %d to %.0f", smaller.Size, a, larger.Size, b)
 		case isSuperlinear && p.Pattern.mayCountRanks():
-			return CountsRanks, figures
+			return model.DoubtCountedRanks, figures
 		case isSuperlinear && p.StepGrows:
-			return StepsDoNotGrow, figures
+			return model.DoubtStepsDoNotGrow, figures
 		case p.StepGrows && p.SeemsFixed:
-			return FixedWorkers, figures
+			return model.DoubtFixedWorkers, figures
 		}
 	}
 	if p.misjudgedOwnTotal() {
-		return OtherTotal, fmt.Sprintf("the script's own size counts to %.0f, and not to %.0f", p.estimateOwnTotal(p.HasGrowingSteps()), p.OwnTotal)
+		return model.DoubtOtherTotal, fmt.Sprintf("the script's own size counts to %.0f, and not to %.0f", p.estimateOwnTotal(p.HasGrowingSteps()), p.OwnTotal)
 	}
 	return Compare(latest, others, p.Work)
 }
 
-// AllowsFurtherTrials reports whether the curve is still worth its few minutes after a finding, which begins with its doubt.
-func AllowsFurtherTrials(finding string) bool {
-	return strings.HasPrefix(finding, string(Drifts)) || strings.HasPrefix(finding, string(UnseenWorkers))
-}
-
 // Compare checks the latest trial of a study, by itself and beside the others. It returns a doubt with the figures
 // behind it, or two empty strings. work is as in [Plan].
-func Compare(latest SizedSpeed, others []SizedSpeed, work float64) (_ Doubt, detail string) {
+func Compare(latest SizedSpeed, others []SizedSpeed, work float64) (_ model.DoubtReason, detail string) {
 	for _, other := range others {
 		switch {
 		case other.Stage != latest.Stage:
-			return OtherStages, fmt.Sprintf("size %d was measured in %s, but size %d in %s", latest.Size, latest.Stage, other.Size, other.Stage)
+			return model.DoubtOtherStages, fmt.Sprintf("size %d was measured in %s, but size %d in %s", latest.Size, latest.Stage, other.Size, other.Stage)
 		case latest.endsBefore(other.Speed, work):
-			return EndsEarly, describeEarlyEnd(latest, other)
+			return model.DoubtEarlyEnd, describeEarlyEnd(latest, other)
 		case other.endsBefore(latest.Speed, work):
-			return EndsEarly, describeEarlyEnd(other, latest)
+			return model.DoubtEarlyEnd, describeEarlyEnd(other, latest)
 		}
 	}
 	if detail := drift(latest, others); detail != "" {
-		return Drifts, detail
+		return model.DoubtDrift, detail
 	}
 	return "", ""
 }

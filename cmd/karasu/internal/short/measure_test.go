@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/karasu-project/karasu/model"
 )
 
 // finishedTrial has the output of a job that printed a line every so many seconds, for 100 seconds.
@@ -30,7 +32,7 @@ func finishedTrial(t *testing.T, size int, seconds float64, line func(step int) 
 }
 
 // runtimesOf measures trials in their order, and returns the doubt about the last.
-func runtimesOf(t *testing.T, s *Study, trials ...*Trial) (seconds []float64, doubt Doubt) {
+func runtimesOf(t *testing.T, s *Study, trials ...*Trial) (seconds []float64, doubt model.DoubtReason) {
 	t.Helper()
 	var speeds []SizedSpeed
 	for _, trial := range trials {
@@ -68,7 +70,7 @@ func TestRuntimesAreForTheSameWork(t *testing.T) {
 			trials, want = append(trials, finishedTrial(t, size, ownStep*stepWork, line)), append(want, ownStep)
 		}
 		got, doubt := runtimesOf(t, s, trials...)
-		if doubt == OtherTotal && !s.ReadsLike(s.Plan) { // as when the user repeats the command
+		if doubt == model.DoubtOtherTotal && !s.ReadsLike(s.Plan) { // as when the user repeats the command
 			s.Reread()
 			got, doubt = runtimesOf(t, s, trials...)
 		}
@@ -94,14 +96,14 @@ func TestAGivenPatternStillCountsSteps(t *testing.T) {
 
 func TestMiscountedWorkIsDoubted(t *testing.T) {
 	everyRank := func(step int) string { return strings.Repeat(plainLine(step), 8) }
-	for want, c := range map[Doubt]struct {
+	for want, c := range map[model.DoubtReason]struct {
 		plan           Plan
 		onOne, onEight func(int) string
 	}{
-		CountsRanks:    {Plan{Pattern: Pattern{Line: "step"}}, plainLine, everyRank},
-		StepsDoNotGrow: {Plan{StepGrows: true}, plainLine, plainLine},
-		OtherStages:    {Plan{}, epochsOf(800), epochsOf(300)},
-		"":             {Plan{}, plainLine, everyRank},
+		model.DoubtCountedRanks:   {Plan{Pattern: Pattern{Line: "step"}}, plainLine, everyRank},
+		model.DoubtStepsDoNotGrow: {Plan{StepGrows: true}, plainLine, plainLine},
+		model.DoubtOtherStages:    {Plan{}, epochsOf(800), epochsOf(300)},
+		"":                        {Plan{}, plainLine, everyRank},
 	} {
 		if _, got := runtimesOf(t, &Study{Plan: c.plan}, finishedTrial(t, 1, 1.36, c.onOne), finishedTrial(t, 8, 1, c.onEight)); got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -112,7 +114,7 @@ func TestMiscountedWorkIsDoubted(t *testing.T) {
 // Equal times per step fit both a job that scales perfectly and one that ignores its size.
 func TestTheFlagAloneDoesNotProveASpeedUp(t *testing.T) {
 	s := &Study{Plan: Plan{StepGrows: true, SeemsFixed: true}}
-	if _, got := runtimesOf(t, s, finishedTrial(t, 1, 1, plainLine), finishedTrial(t, 2, 1, plainLine)); got != FixedWorkers || s.UsesAllGPUs() {
+	if _, got := runtimesOf(t, s, finishedTrial(t, 1, 1, plainLine), finishedTrial(t, 2, 1, plainLine)); got != model.DoubtFixedWorkers || s.UsesAllGPUs() {
 		t.Errorf("got %q, and %t for the use of all GPUs", got, s.UsesAllGPUs())
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/karasu-project/karasu/model"
 )
 
 // program is a simulated job that prints a line for each step, and is sampled once a second.
@@ -135,11 +137,11 @@ func TestOnlyATimeLimitOrTheEndOfItsWorkMayEndATrial(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		a, b SizedSpeed
-		want Doubt
+		want model.DoubtReason
 	}{
 		"a time limit":    {ran(1, 500, false), ran(4, 510, false), ""},
 		"all of its work": {ran(1, 900, true), ran(4, 300, false), ""},
-		"a crash":         {ran(1, 900, true), ran(4, 250, false), EndsEarly},
+		"a crash":         {ran(1, 900, true), ran(4, 250, false), model.DoubtEarlyEnd},
 	} {
 		forward, _ := Compare(c.a, []SizedSpeed{c.b}, 1200)
 		backward, _ := Compare(c.b, []SizedSpeed{c.a}, 1200)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
@@ -18,35 +17,40 @@ import (
 // maxFutileTrials is the number of trials within which a study must have completed on two sizes.
 const maxFutileTrials = 3
 
-// doubtAbout returns the [model.Run.Doubt] of a trial that has ended.
-func (r *Runner) doubtAbout(t *trial) string {
-	launcher := r.Launch.Launcher
+// doubtsAbout returns those of a trial that has ended.
+func (r *Runner) doubtsAbout(t *trial) (doubts model.Doubts) {
 	if t.ending.Kind == wrapper.Failed {
-		return ""
+		return nil
 	}
-	if t.crashStatus() == suspectedCrash {
-		return wrapper.SuspectedCrashDoubt
+	if t.crashStatus() == suspectedCrash { // nothing else that the trial shows can be trusted
+		return model.DoubtsFor(model.DoubtSuspectedCrash)
 	}
 	if r.mixesCommands(t) {
-		return wrapper.ChangedCommandDoubt
+		doubts = model.DoubtsFor(model.DoubtChangedCommand)
 	}
 	if t.GotOtherGPUs {
-		return wrapper.OtherGPUsDoubt
+		return doubts.With(model.Doubt{Reason: model.DoubtTrialGPUs})
 	}
-	doubt := launcher.Doubt(t.ending, t.Configuration)
-	if t.ending.Kind != wrapper.Completed {
-		return doubt
+	doubt := r.Launch.Launcher.Doubt(t.ending, t.Configuration)
+	if isComparable := t.ending.Kind == wrapper.Completed && len(doubts) == 0; isComparable {
+		doubt = cmp.Or(doubt, r.doubtAmongTrials(t))
 	}
+	return doubts.With(doubt)
+}
+
+// doubtAmongTrials compares a completed trial with the others on its machine type.
+func (r *Runner) doubtAmongTrials(t *trial) model.Doubt {
 	var series []wrapper.SizedEnding
 	for _, other := range r.presentTrials() {
 		if completed := other == t || other.Outcome == model.OK; completed && other.Configuration.MachineType == t.Configuration.MachineType {
 			series = append(series, wrapper.SizedEnding{Ending: other.ending, Size: other.Configuration.ScaleOut})
 		}
 	}
+	launcher := r.Launch.Launcher
 	if r.Short != nil && r.Short.UsesAllGPUs() {
 		launcher = launcher.WithWorkerPerGPU()
 	}
-	return cmp.Or(doubt, r.doubtOfSpeed(t), launcher.DoubtAmong(series))
+	return cmp.Or(model.Doubt{Reason: r.doubtOfSpeed(t)}, launcher.DoubtAmong(series))
 }
 
 func (r *Runner) isStudy() bool { return r.state.GetSettings().GetMinEfficiency() > 0 }
@@ -72,7 +76,8 @@ func (r *Runner) futility() futility {
 		isAboutFailures := d.GetKind() == "one-size" || d.GetKind() == "unfinished" // a larger size may complete, so their pattern decides
 		mayStillPass := d.GetProvisional() && (r.Spent().Trials < maxFutileTrials || d.GetKind() == "jump")
 		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
-		isRough := short.AllowsFurtherTrials(d.GetFinding())
+		reason := model.DoubtReason(d.GetReason())
+		isRough := reason == model.DoubtDrift || reason == model.DoubtUnseenWorkers // the curve is still worth its few minutes
 		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !isRough && !d.GetConcernsOnlyPeers()
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.

@@ -135,7 +135,7 @@ func (r *Runner) reportRun(ctx context.Context, t *trial, logs []*karasuv1.Execu
 	if len(stepsOn(r.state, t.Configuration)) <= t.EarlierRuns {
 		req := &karasuv1.ReportRunRequest{
 			Configuration: wire.FromConfiguration(t.Configuration), Outcome: wire.FromOutcome(outcomes[t.ending.Kind]),
-			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true, Doubt: r.doubtAbout(t), Timing: karasuv1.Timing(timingOf(t, logs)),
+			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true, Doubts: wire.FromDoubts(r.doubtsAbout(t)), Timing: karasuv1.Timing(timingOf(t, logs)),
 			LackedMemory: t.ending.LackedMemory,
 		}
 		if err := r.report(ctx, req); err != nil {

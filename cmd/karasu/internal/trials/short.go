@@ -97,7 +97,7 @@ func (r *Runner) speedsBeside(t *trial) (speeds []short.SizedSpeed) {
 }
 
 // doubtOfSpeed compares a short trial with the others, and returns a doubt or "".
-func (r *Runner) doubtOfSpeed(t *trial) string {
+func (r *Runner) doubtOfSpeed(t *trial) model.DoubtReason {
 	if t.Short == nil || t.Short.Speed == nil {
 		return ""
 	}
@@ -106,9 +106,9 @@ func (r *Runner) doubtOfSpeed(t *trial) string {
 		r.Note("warning: %s", detail)
 	}
 	if hasSpeedUp := len(r.speedsBeside(t)) > 0; hasSpeedUp && r.Short.AssumesWorkers() {
-		doubt = cmp.Or(doubt, short.UnseenWorkers)
+		doubt = cmp.Or(doubt, model.DoubtUnseenWorkers)
 	}
-	return string(doubt)
+	return doubt
 }
 
 // skipSpeedless rules out a size without a speed. If no size has one, the search ends, since the fault is then

@@ -38,6 +38,9 @@ const (
 	// ReviewServiceListDoubtsProcedure is the fully-qualified name of the ReviewService's ListDoubts
 	// RPC.
 	ReviewServiceListDoubtsProcedure = "/karasu.v1.ReviewService/ListDoubts"
+	// ReviewServiceConfirmRunsProcedure is the fully-qualified name of the ReviewService's ConfirmRuns
+	// RPC.
+	ReviewServiceConfirmRunsProcedure = "/karasu.v1.ReviewService/ConfirmRuns"
 	// ReviewServicePublishJobProcedure is the fully-qualified name of the ReviewService's PublishJob
 	// RPC.
 	ReviewServicePublishJobProcedure = "/karasu.v1.ReviewService/PublishJob"
@@ -47,6 +50,8 @@ const (
 type ReviewServiceClient interface {
 	// ListDoubts returns the doubts that the user has not dismissed with ApproveJobs.
 	ListDoubts(context.Context, *connect.Request[v1.ListDoubtsRequest]) (*connect.Response[v1.ListDoubtsResponse], error)
+	// ConfirmRuns lets a job's doubted runs decide its size. It publishes nothing, and dismisses no doubt for peers.
+	ConfirmRuns(context.Context, *connect.Request[v1.ConfirmRunsRequest]) (*connect.Response[v1.ConfirmRunsResponse], error)
 	// PublishJob publishes one job without waiting for the next batch, as far as the policy and the check allow.
 	PublishJob(context.Context, *connect.Request[v1.PublishJobRequest]) (*connect.Response[v1.PublishJobResponse], error)
 }
@@ -68,6 +73,12 @@ func NewReviewServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(reviewServiceMethods.ByName("ListDoubts")),
 			connect.WithClientOptions(opts...),
 		),
+		confirmRuns: connect.NewClient[v1.ConfirmRunsRequest, v1.ConfirmRunsResponse](
+			httpClient,
+			baseURL+ReviewServiceConfirmRunsProcedure,
+			connect.WithSchema(reviewServiceMethods.ByName("ConfirmRuns")),
+			connect.WithClientOptions(opts...),
+		),
 		publishJob: connect.NewClient[v1.PublishJobRequest, v1.PublishJobResponse](
 			httpClient,
 			baseURL+ReviewServicePublishJobProcedure,
@@ -79,13 +90,19 @@ func NewReviewServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 
 // reviewServiceClient implements ReviewServiceClient.
 type reviewServiceClient struct {
-	listDoubts *connect.Client[v1.ListDoubtsRequest, v1.ListDoubtsResponse]
-	publishJob *connect.Client[v1.PublishJobRequest, v1.PublishJobResponse]
+	listDoubts  *connect.Client[v1.ListDoubtsRequest, v1.ListDoubtsResponse]
+	confirmRuns *connect.Client[v1.ConfirmRunsRequest, v1.ConfirmRunsResponse]
+	publishJob  *connect.Client[v1.PublishJobRequest, v1.PublishJobResponse]
 }
 
 // ListDoubts calls karasu.v1.ReviewService.ListDoubts.
 func (c *reviewServiceClient) ListDoubts(ctx context.Context, req *connect.Request[v1.ListDoubtsRequest]) (*connect.Response[v1.ListDoubtsResponse], error) {
 	return c.listDoubts.CallUnary(ctx, req)
+}
+
+// ConfirmRuns calls karasu.v1.ReviewService.ConfirmRuns.
+func (c *reviewServiceClient) ConfirmRuns(ctx context.Context, req *connect.Request[v1.ConfirmRunsRequest]) (*connect.Response[v1.ConfirmRunsResponse], error) {
+	return c.confirmRuns.CallUnary(ctx, req)
 }
 
 // PublishJob calls karasu.v1.ReviewService.PublishJob.
@@ -97,6 +114,8 @@ func (c *reviewServiceClient) PublishJob(ctx context.Context, req *connect.Reque
 type ReviewServiceHandler interface {
 	// ListDoubts returns the doubts that the user has not dismissed with ApproveJobs.
 	ListDoubts(context.Context, *connect.Request[v1.ListDoubtsRequest]) (*connect.Response[v1.ListDoubtsResponse], error)
+	// ConfirmRuns lets a job's doubted runs decide its size. It publishes nothing, and dismisses no doubt for peers.
+	ConfirmRuns(context.Context, *connect.Request[v1.ConfirmRunsRequest]) (*connect.Response[v1.ConfirmRunsResponse], error)
 	// PublishJob publishes one job without waiting for the next batch, as far as the policy and the check allow.
 	PublishJob(context.Context, *connect.Request[v1.PublishJobRequest]) (*connect.Response[v1.PublishJobResponse], error)
 }
@@ -114,6 +133,12 @@ func NewReviewServiceHandler(svc ReviewServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(reviewServiceMethods.ByName("ListDoubts")),
 		connect.WithHandlerOptions(opts...),
 	)
+	reviewServiceConfirmRunsHandler := connect.NewUnaryHandler(
+		ReviewServiceConfirmRunsProcedure,
+		svc.ConfirmRuns,
+		connect.WithSchema(reviewServiceMethods.ByName("ConfirmRuns")),
+		connect.WithHandlerOptions(opts...),
+	)
 	reviewServicePublishJobHandler := connect.NewUnaryHandler(
 		ReviewServicePublishJobProcedure,
 		svc.PublishJob,
@@ -124,6 +149,8 @@ func NewReviewServiceHandler(svc ReviewServiceHandler, opts ...connect.HandlerOp
 		switch r.URL.Path {
 		case ReviewServiceListDoubtsProcedure:
 			reviewServiceListDoubtsHandler.ServeHTTP(w, r)
+		case ReviewServiceConfirmRunsProcedure:
+			reviewServiceConfirmRunsHandler.ServeHTTP(w, r)
 		case ReviewServicePublishJobProcedure:
 			reviewServicePublishJobHandler.ServeHTTP(w, r)
 		default:
@@ -137,6 +164,10 @@ type UnimplementedReviewServiceHandler struct{}
 
 func (UnimplementedReviewServiceHandler) ListDoubts(context.Context, *connect.Request[v1.ListDoubtsRequest]) (*connect.Response[v1.ListDoubtsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.ReviewService.ListDoubts is not implemented"))
+}
+
+func (UnimplementedReviewServiceHandler) ConfirmRuns(context.Context, *connect.Request[v1.ConfirmRunsRequest]) (*connect.Response[v1.ConfirmRunsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.ReviewService.ConfirmRuns is not implemented"))
 }
 
 func (UnimplementedReviewServiceHandler) PublishJob(context.Context, *connect.Request[v1.PublishJobRequest]) (*connect.Response[v1.PublishJobResponse], error) {

@@ -1,6 +1,7 @@
 package conflict
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,12 +19,9 @@ import (
 func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Conflict) {
 	sources := map[string][]model.Run{}
 	for _, run := range stored {
-		source := "job " + run.Workload.Job
-		if model.IsGuessedReading(run.Doubt) {
-			source = run.Doubt
-		}
+		source := cmp.Or(run.Doubts.Find(model.DoubtGuessedReading).Key(), "job "+run.Workload.Job)
 		if table.WasInQuestion(run) {
-			source = table.Doubt
+			source = table.Doubt.Key()
 		}
 		sources[source] = append(sources[source], run)
 	}
@@ -35,7 +33,8 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 		isIdentical := len(m.pairs) == possible
 		m.pairBy(sameSize)
 		m.pairBy(sameTime)
-		isUnchangedFile, isSameFile := source == table.Doubt, model.IsGuessedReadingOf(table.File, source)
+		isUnchangedFile := source == table.Doubt.Key()
+		isSameFile := isUnchangedFile || slices.ContainsFunc(sources[source][0].Doubts, table.IsGuessAtFile)
 		mostlyMatches := 2*len(m.pairs) > possible && (len(m.pairs) > 1 || isIdentical)
 		if !isUnchangedFile && !mostlyMatches {
 			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Conflict) bool { return !onlyCountsGPUs(pair) })...)

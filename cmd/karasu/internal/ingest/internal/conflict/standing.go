@@ -48,8 +48,8 @@ func (s *standings) addRow(row model.Run, content uint64) {
 	if !settlesTime && run.Timing.Partial() {
 		row.Timing = run.Timing
 	}
-	if !answersQuestion && run.Doubt != "" {
-		row.Doubt = run.Doubt
+	if !answersQuestion && len(run.Doubts) > 0 {
+		row.Doubts = run.Doubts
 	}
 	s.settled = append(s.settled, Conflict{Evidence: Remapped, Stored: []model.Run{run}, Rows: []model.Run{row}})
 }

@@ -1,0 +1,69 @@
+package doubt
+
+import (
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+)
+
+// aboutAsFast is the factor by which the overhead of idle workers may separate two sizes of a job that does not scale.
+const aboutAsFast = 1.5
+
+// Exemptions are the sizes from which a job that seeks the lowest cost may move, although its runs are in doubt.
+// Each is spelled as [model.Configuration.String] does.
+type Exemptions struct {
+	// AsFast have completed about as fast as the fastest size that is no larger. A hidden crash on a smaller
+	// size would hardly take as long as the whole job, so the job is merely too large there.
+	AsFast []string
+	// Tried have a run. A doubt about failures says nothing against the size that has completed, and a job
+	// must not be kept on one that has failed.
+	Tried []string
+}
+
+// ExemptionsOf returns those of a workload's runs. The points are its curve, with the names of its own machine types.
+func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
+	for i := range runs {
+		if size := runs[i].Configuration.String(); !slices.Contains(e.Tried, size) {
+			e.Tried = append(e.Tried, size)
+		}
+	}
+	if slices.ContainsFunc(runs, mayMiscountWork) {
+		return e
+	}
+	completed := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return p.OK == 0 })
+	cores := func(p model.Point) float64 { return float64(p.Configuration.ScaleOut) * max(p.Resources.VCPUs, 1) }
+	for _, p := range completed {
+		fastest := math.Inf(1)
+		for _, other := range completed {
+			if other.Configuration != p.Configuration && cores(other) <= cores(p) {
+				fastest = min(fastest, other.LogRuntime)
+			}
+		}
+		if isSmallest := math.IsInf(fastest, 1); isSmallest || math.Abs(p.LogRuntime-fastest) <= math.Log(aboutAsFast) {
+			e.AsFast = append(e.AsFast, p.Configuration.String())
+		}
+	}
+	return e
+}
+
+// mayMiscountWork reports whether a run's work may have depended on its size, as with a batch for each GPU. Equal
+// runtimes then do not show that a smaller size does the same.
+func mayMiscountWork(r model.Run) bool {
+	part, _ := catalog.ParsePart(r.Configuration.MachineType)
+	mayTrain := part.GPUs > 0 || model.FrameworkOf(r.Workload.Framework).Training
+	return mayTrain || r.Timing == model.TimingExtrapolated
+}
+
+// From returns the sizes that are exempt from a kind of doubt.
+func (e Exemptions) From(k Kind) []string {
+	switch k {
+	case Flat:
+		return e.AsFast
+	case OneSize, Unfinished:
+		return e.Tried
+	default:
+		return nil
+	}
+}
