@@ -229,7 +229,7 @@ func (d *draft) fromPast() (rung int, why string) {
 	}
 	switch {
 	case len(s.sizes) == 1:
-		return rung, ": the only size within the bounds"
+		return rung, ": the only possible size"
 	case !s.tested(s.sizes[rung]):
 		return rung, ": predicted to balance speed and cost best"
 	case rung == len(s.sizes)-1:
@@ -284,5 +284,5 @@ func (d *draft) keep(c *candidate) {
 	if c.at > 0 && s.known[0].Workers >= n {
 		why += "; smaller sizes are untested"
 	}
-	d.none("%s: %s", workers(n), why)
+	d.none("%s: %s", workers(n), why+s.fittedBatchText(c.at))
 }

@@ -13,9 +13,10 @@ import (
 // tenDollars is the price of one worker of ddp.
 var tenDollars = Price{Machine: Resources{CPU: 96, GPU: 8}, USDPerHour: 10}
 
+// ddp states that any batch fits on its GPUs.
 func ddp(workers int) Job {
 	return Job{
-		ID: "a", Topic: topicOf("net"), Mode: AllReduce, GlobalBatch: 2048, TotalSteps: 200_000, Bounds: Bounds{MaxWorkers: 16},
+		ID: "a", Topic: topicOf("net"), Mode: AllReduce, GlobalBatch: 2048, MaxDeviceBatch: 1 << 20, TotalSteps: 200_000, Bounds: Bounds{MaxWorkers: 16},
 		Current: Plan{Workers: Group{Replicas: workers, Pod: tenDollars.Machine}},
 	}
 }

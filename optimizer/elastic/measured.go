@@ -170,7 +170,7 @@ func (s *running) setSizes(planned ...int) {
 			s.sizes = slices.Insert(s.sizes, i, v.Workers)
 		}
 	}
-	s.sizes = s.withEnoughMemory(s.sizes)
+	s.sizes = s.withFittingBatch(s.withEnoughMemory(s.sizes))
 	if n := s.Plan.Workers.Replicas; s.Job.FixedSize && n > 0 {
 		s.sizes = []int{n}
 	}

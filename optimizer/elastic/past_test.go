@@ -130,7 +130,7 @@ func TestPeersCannotRaiseTheDefaultMaximum(t *testing.T) {
 func TestARunningJobReplacesPeersSpeedsByItsOwn(t *testing.T) {
 	for _, factor := range []float64{.3, 1, 10} {
 		j := vit(1536)
-		j.FixedSize = false
+		j.FixedSize, j.MaxDeviceBatch = false, 384
 		k := Knowledge{Curves: []Summary{peerCurve("globex", j, factor)}, Price: tenDollars}
 		sizes, d := obey(t, j, k, vitSpeed, 120)
 		if last := sizes[len(sizes)-1]; last < 4 || last > 6 || d.Cost.MissesDeadline {

@@ -11,7 +11,7 @@ func TestSame(t *testing.T) {
 	follows := map[string]bool{
 		// At the start, or counted by Reports and Number.
 		"Job": true, "Prior": true, "History": true, "Communication": true, "Cap": true, "Last": true, "Ran": true, "Decisions": true, "LastDecision": true, "Chosen": true,
-		"Past": true, "Price": true, "SpentUSD": true,
+		"Past": true, "FittedBatch": true, "Price": true, "SpentUSD": true,
 	}
 	full := func() JobState {
 		return JobState{

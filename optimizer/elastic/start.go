@@ -47,6 +47,9 @@ func (c *Controller) Start(now time.Time, j Job, k Knowledge, cluster Cluster) (
 	k.Jobs = append(c.unfinished(j), k.Jobs...)
 	p := c.prior(j, k)
 	s := &running{JobState: JobState{Job: j, Started: now, LastChange: now, Prior: p.weights, History: p.history, Cap: p.cap, Unconfirmed: p.unconfirmed, Price: k.Price}}
+	if j.growsBatchPerGPU() {
+		s.FittedBatch = fittedBatch(j, p.own)
+	}
 	if err := s.avoidExhausted(p.own); err != nil {
 		return Decision{}, err
 	}
@@ -129,7 +132,7 @@ func (d *draft) start(p prior, k Knowledge, free Cluster) {
 	if p.cap != nil {
 		evidence = append(evidence, Evidence{"cap of one parameter server", math.Exp(p.cap.Log), "pushes/s"})
 	}
-	failures := exhaustedText(j, p.own) + deviceBatchText(j, p.own) + otherGPUsText(j, p.own)
+	failures := exhaustedText(j, p.own) + deviceBatchText(j, p.own) + otherGPUsText(j, p.own) + s.fittedBatchText(best)
 	d.decide(Start, workers(s.sizes[best])+why+failures+pods.words+room, append(evidence, s.measurements()...)...)
 }
 

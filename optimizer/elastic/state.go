@@ -105,6 +105,8 @@ type JobState struct {
 	RuledOut  int        `json:"ruled_out,omitempty"`
 	// RuledOutOtherwise is what RuledOut would be without this job's own lack of GPU memory.
 	RuledOutOtherwise int `json:"ruled_out_otherwise,omitempty"`
+	// FittedBatch is the largest batch per GPU with which earlier own jobs of the model have run; 0 is none.
+	FittedBatch int `json:"fitted_batch,omitempty"`
 }
 
 // KnownCap is the most pushes a second of one server, known from elsewhere: the
