@@ -123,10 +123,13 @@ compat-all:
 	KARASU_ALL_RELEASES=1 $(MAKE) compat
 	$(MAKE) lightning
 
-# The controller against a real API server and etcd, which are built once.
+# The controller against a real API server and etcd, which are built once, and as Kubeflow's SDK sees it.
+KUBEFLOW ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/kubeflow
 kubernetes:
 	scripts/kubernetes/build
-	KARASU_REQUIRE_KUBERNETES=1 go test -race ./node/training/kubernetes
+	test -x $(KUBEFLOW)/bin/pip || python3 -m venv $(KUBEFLOW)
+	$(KUBEFLOW)/bin/pip install --quiet --disable-pip-version-check --no-deps -r scripts/kubernetes/kubeflow-requirements.txt
+	KARASU_KUBEFLOW=$(KUBEFLOW)/bin/python KARASU_REQUIRE_KUBERNETES=1 go test -race ./node/training/kubernetes
 	KARASU_REQUIRE_KUBERNETES=1 go test -run TestTrainingOnACluster ./cmd/karasu/internal/cli
 	go test -run '^TestChart' ./cmd/karasu/e2e
 

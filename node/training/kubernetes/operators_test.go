@@ -106,6 +106,7 @@ spec: {runtimeRef: {name: torch}, trainer: {numNodes: 2, resourcesPerNode: {limi
 	}
 	d.change("train", 4, 0)
 	expect(t, c, train, "train", Held, "spec.trainer.numNodes", 2)
+	checkRunningInSDK(t, c, train)
 	c.Status(train.resource, "train", `status: {conditions: [{type: Complete, status: "True", reason: Done, message: "", lastTransitionTime: "2026-03-01T12:00:00Z"}]}`)
 	c.Until("the TrainJob ends", func() bool { return !d.knows("train") })
 }
