@@ -3,6 +3,7 @@ package slurm
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"os/user"
 	"slices"
@@ -16,6 +17,8 @@ type Allowance struct {
 	DefaultMemory               Memory `json:",omitzero"`
 	MaxMiBPerCPU, MaxMiBPerNode int    `json:",omitempty"`
 	DefaultCPUsPerGPU           int    `json:",omitempty"`
+	// Release is Slurm's, such as 241105 for 24.11.5.
+	Release int `json:",omitempty"`
 	// HasHiddenLimits is true if the cluster enforces limits that sacctmgr does not show.
 	HasHiddenLimits bool    `json:",omitempty"`
 	Billing         Billing `json:",omitzero"`
@@ -33,6 +36,7 @@ func (c Client) Allowance(ctx context.Context, command *Command, partition strin
 		return Allowance{}, err
 	}
 	a := Allowance{MaxSeconds: parseLimit(attribute(details, "MaxTime")), Billing: readBilling(command, details, settings)}
+	a.Release = parseRelease(setting(settings, "SLURM_VERSION"))
 	a.readMemory(command, details, settings)
 	if strings.Contains(setting(settings, "AccountingStorageEnforce"), "limits") {
 		owner := c.associationOf(ctx, command, setting(settings, "ClusterName"), partition)
@@ -49,6 +53,15 @@ func (c Client) Allowance(ctx context.Context, command *Command, partition strin
 	}
 	a.DefaultSeconds = lowerLimit(parseLimit(attribute(details, "DefaultTime")), a.MaxSeconds)
 	return a, ctx.Err()
+}
+
+// parseRelease returns 0 for a text that does not begin like 24.11.5.
+func parseRelease(text string) int {
+	var year, month, patch int
+	if _, err := fmt.Sscanf(text, "%2d.%2d.%2d", &year, &month, &patch); err != nil {
+		return 0
+	}
+	return (100*year+month)*100 + patch
 }
 
 // Or returns the allowance with those parts of an earlier one that Slurm has not shown this time.

@@ -16,8 +16,11 @@ func (l Layout) Grant(size int, memory Memory, node catalog.Partition, a Allowan
 	case memory.Per == PerCPU && needed > 1:
 		g.CPUs *= needed
 		memory.MiB = ceilDiv(memory.MiB, needed)
-	case memory.Per == PerNode:
-		g.CPUs = max(g.CPUs, g.Nodes*needed)
+	case memory.Per == PerNode && g.Nodes*needed > g.CPUs:
+		g.CPUs = g.Nodes * needed
+		if tasks := size * l.Tasks; tasks > 0 && l.roundsTasksUp(size, a) {
+			g.CPUs = tasks * ceilDiv(needed, ceilDiv(tasks, g.Nodes))
+		}
 	}
 	threads := max(node.Threads, 1)
 	g.CPUs = ceilDiv(g.CPUs, threads) * threads
@@ -29,11 +32,28 @@ func (l Layout) Grant(size int, memory Memory, node catalog.Partition, a Allowan
 	}
 	switch memory.Per {
 	case PerCPU:
-		g.MiB = memory.MiB * g.CPUs
+		g.MiB = memory.MiB * l.UsedCPUs(g.CPUs, node)
 	case PerGPU:
 		g.MiB = memory.MiB * g.GPUs
 	default:
 		g.MiB = memory.MiB * g.Nodes
 	}
 	return g
+}
+
+// UsedCPUs returns how many of some allocated CPUs count for --mem-per-cpu, as in Slurm's job_resources_get_node_cpu_cnt.
+func (l Layout) UsedCPUs(allocated int, node catalog.Partition) int {
+	if l.IdlesThreads {
+		return ceilDiv(allocated, max(node.Threads, 1))
+	}
+	return allocated
+}
+
+// roundsTasksUp reports whether Slurm's _valid_pn_min_mem gives each task a whole share of the CPUs that --mem needs. Four tasks whose
+// memory needs five CPUs then get eight. It has done so for --ntasks-per-node since 24.11.4, and for --ntasks with --nodes since 25.05.
+func (l Layout) roundsTasksUp(size int, a Allowance) bool {
+	if l.TasksPerNode {
+		return a.Release >= 24_11_04
+	}
+	return l.Nodes(size) > 0 && a.Release >= 25_05_00
 }

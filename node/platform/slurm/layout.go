@@ -19,6 +19,11 @@ type Layout struct {
 	PerNode int
 	// Threads is the number of CPUs in a core, or 0 if that is unknown.
 	Threads int
+	// IdlesThreads is true if the job uses one thread of each core. Slurm gives memory for each CPU only to those.
+	IdlesThreads bool `json:",omitempty"`
+	// TasksPerNode is true if the job has --ntasks-per-node. Tasks are those of one unit, or 0 if they do not follow the size.
+	TasksPerNode bool `json:",omitempty"`
+	Tasks        int  `json:",omitempty"`
 	// OneNode is true if all units belong to one process.
 	OneNode bool
 	// SiteChoosesCPUs is true if the job asks only for GPUs, with which the site may grant more CPUs.
@@ -115,7 +120,16 @@ func LayoutOfPart(part catalog.Part, perNode int) Layout {
 }
 
 // Layout returns the options that grow with a unit, on nodes like one. A node without CPUs is unknown.
-func (c *Command) Layout(unit Unit, node catalog.Partition) (l Layout, err error) {
+func (c *Command) Layout(unit Unit, node catalog.Partition) (Layout, error) {
+	l, err := c.countedLayout(unit, node)
+	l.IdlesThreads = node.Threads > 1 && c.usesOneThreadPerCore()
+	if r := c.request(); c.statesTasks() && !l.OneNode && l.Own > 0 {
+		l.Tasks, l.TasksPerNode = r.tasks/l.Own, c.has("ntasks-per-node")
+	}
+	return l, err
+}
+
+func (c *Command) countedLayout(unit Unit, node catalog.Partition) (l Layout, err error) {
 	r := c.request()
 	switch {
 	case unit == Node:

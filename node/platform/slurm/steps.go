@@ -39,6 +39,8 @@ type step struct {
 	state                         string
 	// isExtern is true for the step that holds adopted processes. It may end long after its job.
 	isExtern bool
+	// lacksCode is true for a cancelled step whose exit code a busy Slurm has not recorded. It counts as killed.
+	lacksCode bool
 	// start and end are zero if they are unknown.
 	start, end time.Time
 	// totalMiB is the sum of its tasks' peaks, and taskMiB the highest of them.
@@ -79,6 +81,9 @@ func parseSteps(lines []string) (steps []step) {
 			s.kind = launchedStep
 		case id[1] != "":
 			s.kind, s.isExtern = scriptStep, id[1] == ".extern"
+		}
+		if s.lacksCode = s.kind == launchedStep && s.state == "CANCELLED" && fields[4] == ""; s.lacksCode {
+			s.exitCode = exitKilled
 		}
 		s.seconds, _ = parseElapsed(fields[1])
 		wholeSeconds, _, _ := strings.Cut(fields[5], ".")
@@ -152,6 +157,9 @@ func (r *Record) addSteps(steps []step, job Status) {
 func failedStepCode(launched []step, job Status, jobEnd time.Time) (code int) {
 	programCompleted := slices.ContainsFunc(launched, func(s step) bool { return s.exitCode == 0 && s.isLong(job) })
 	for _, s := range launched {
+		if s.lacksCode && job.StepExitCode == exitTerminated { // the controller has heard more
+			s.exitCode = exitTerminated
+		}
 		wasSignalled := slices.Contains([]int{exitInterrupted, exitKilled, exitTerminated}, s.exitCode)
 		wasMonitor := programCompleted && wasSignalled && s.isLong(job)
 		if !wasMonitor && !s.wasServer(jobEnd) {

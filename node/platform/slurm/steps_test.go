@@ -14,17 +14,21 @@ func TestWhichStepsFailAJob(t *testing.T) {
 		steps         []string
 		derived, want int
 	}{
-		"a killed monitor":               {[]string{"7.0|00:01:00|1|1|0:9|||CANCELLED|" + atEnd, solver}, 137, 0},
-		"a step that is killed early":    {[]string{"7.0|00:00:02|8|1|0:9|||CANCELLED|" + early, solver}, 137, 137},
-		"a failed monitor":               {[]string{"7.0|00:01:00|1|1|1:0|||FAILED|" + atEnd, solver}, 1, 1},
-		"a server that ends with a job":  {[]string{"7.0|00:01:00|4|4|0:15|||CANCELLED|" + atEnd}, 143, 0},
-		"a server that ignores SIGTERM":  {[]string{"7.0|00:01:30|4|4|0:9|||CANCELLED|" + later}, 137, 0},
-		"a server that its script stops": {[]string{"7.0|00:00:59|4|4|0:9|||CANCELLED by 1000|" + atEnd}, 137, 0},
-		"a killed program":               {[]string{"7.0|00:01:00|4|4|0:9|||CANCELLED|" + atEnd}, 137, 137},
-		"a program terminated early":     {[]string{"7.0|00:00:02|4|4|0:15|||CANCELLED|" + early}, 143, 143},
-		"a crash under the step manager": {[]string{"7.0|00:01:00|4|4|3:0|||FAILED|" + later}, 0, 3},
-		"a crash without accounting":     {nil, 3, 3},
-		"a server without accounting":    {nil, 143, 0},
+		"a killed monitor":                {[]string{"7.0|00:01:00|1|1|0:9|||CANCELLED|" + atEnd, solver}, 137, 0},
+		"a step that is killed early":     {[]string{"7.0|00:00:02|8|1|0:9|||CANCELLED|" + early, solver}, 137, 137},
+		"a failed monitor":                {[]string{"7.0|00:01:00|1|1|1:0|||FAILED|" + atEnd, solver}, 1, 1},
+		"a server that ends with a job":   {[]string{"7.0|00:01:00|4|4|0:15|||CANCELLED|" + atEnd}, 143, 0},
+		"a server that ignores SIGTERM":   {[]string{"7.0|00:01:30|4|4|0:9|||CANCELLED|" + later}, 137, 0},
+		"a server that its script stops":  {[]string{"7.0|00:00:59|4|4|0:9|||CANCELLED by 1000|" + atEnd}, 137, 0},
+		"a killed program":                {[]string{"7.0|00:01:00|4|4|0:9|||CANCELLED|" + atEnd}, 137, 137},
+		"a kill without an exit code":     {[]string{"7.0|00:01:00|4|4||||CANCELLED|" + atEnd}, 0, 137},
+		"a monitor without one":           {[]string{"7.0|00:01:00|1|1||||CANCELLED|" + atEnd, solver}, 0, 0},
+		"a server without one":            {[]string{"7.0|00:01:30|4|4||||CANCELLED|" + later}, 0, 0},
+		"a terminated server without one": {[]string{"7.0|00:01:00|4|4||||CANCELLED|" + atEnd}, 143, 0},
+		"a program terminated early":      {[]string{"7.0|00:00:02|4|4|0:15|||CANCELLED|" + early}, 143, 143},
+		"a crash under the step manager":  {[]string{"7.0|00:01:00|4|4|3:0|||FAILED|" + later}, 0, 3},
+		"a crash without accounting":      {nil, 3, 3},
+		"a server without accounting":     {nil, 143, 0},
 	} {
 		var r Record
 		job := []string{"7|00:01:00||1|0:0|||COMPLETED|" + atEnd, "7.batch|00:01:00|1|1|0:0|||COMPLETED|" + atEnd}

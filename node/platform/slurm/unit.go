@@ -73,11 +73,14 @@ func ceilDiv(a, b int) int {
 
 // CPUsPerRequested returns how many CPUs of a node the job gets for each that it asks for.
 func (c *Command) CPUsPerRequested(node catalog.Partition) int {
-	ownsCores := c.value("hint") == "nomultithread" || c.count("threads-per-core") == 1
-	if ownsCores || c.count("ntasks-per-core") == 1 && c.count("cpus-per-task") <= 1 {
+	if c.usesOneThreadPerCore() || c.count("ntasks-per-core") == 1 && c.count("cpus-per-task") <= 1 {
 		return max(node.Threads, 1)
 	}
 	return 1
+}
+
+func (c *Command) usesOneThreadPerCore() bool {
+	return c.value("hint") == "nomultithread" || c.count("threads-per-core") == 1
 }
 
 func (c *Command) isExclusive(node catalog.Partition) bool {

@@ -98,9 +98,9 @@ func (m Memory) count(size int) int {
 	case scope == slurm.PerGPU:
 		return size * max(m.Layout.GPUs, 1)
 	case scope == slurm.PerCPU && m.Layout.HoldsNodes:
-		return nodes * max(m.Node.VCPUs, 1)
+		return m.Layout.UsedCPUs(nodes*max(m.Node.VCPUs, 1), m.Node)
 	case scope == slurm.PerCPU:
-		return size * max(m.Layout.CPUs, 1)
+		return m.Layout.UsedCPUs(size*max(m.Layout.CPUs, 1), m.Node)
 	}
 	return nodes
 }
