@@ -178,6 +178,9 @@ func (im *Importer) ImportBatch(ctx context.Context, executions []model.Executio
 			return nil, fmt.Errorf("%q: %w", e.Origin, err)
 		}
 	}
+	if err := im.labelGlueLogs(ctx, executions); err != nil {
+		return nil, err
+	}
 	f := &im.families
 	f.mu.Lock()
 	defer f.mu.Unlock()
