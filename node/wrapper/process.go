@@ -32,6 +32,8 @@ type ending struct {
 	note    string
 	// onSlurm is the ending of a job that Slurm has measured, or nil.
 	onSlurm *Ending
+	// isRejected is as in [follower.isRejected].
+	isRejected bool
 }
 
 // stoppedEarly returns the ending of a command that is not started, because a stop signal is waiting.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"slices"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,33 +15,29 @@ import (
 // maxAttempts is far more than the number of machine types that a job has measured.
 const maxAttempts = 64
 
-// retreat is the size that replaces one which Slurm refuses. Each is nearer to what the user wrote.
+// retreat is the size that replaces one on which a run could not do its work. Each is nearer to what the user wrote.
 type retreat int
 
 const (
 	noRetreat retreat = iota
 	toBaseline
-	// toOwnSize makes the size in the script the baseline, in place of a search's result.
+	// toOwnSize also leaves a baseline that is the result of the job's search.
 	toOwnSize
 )
 
-// retreat returns what follows if Slurm refuses the attempt's size.
-func (a *attempt) retreat() retreat {
-	own := a.report.GetRun().GetBaseline()
-	isOwn := own == nil || proto.Equal(own, a.report.GetConfiguration())
-	switch {
-	case !a.report.GetOnBaseline() && !a.isSecondChoice():
-		return toBaseline
-	case a.answer.GetBaselineFromSearch() && !isOwn:
-		return toOwnSize
-	}
-	return noRetreat
-}
-
 func (a *attempt) isSecondChoice() bool { return a.answer.GetState() == jobs.SecondChoice }
 
-// isTuned reports whether tuning has moved the attempt away from its baseline.
-func (a *attempt) isTuned() bool { return a.retreat() == toBaseline && a.answer.GetState() != "pinned" }
+func (a *attempt) isPinned() bool { return a.answer.GetState() == "pinned" }
+
+// leavesBaseline reports whether tuning or a pin has moved the attempt away from its baseline.
+func (a *attempt) leavesBaseline() bool { return !a.report.GetOnBaseline() && !a.isSecondChoice() }
+
+func (a *attempt) isTuned() bool { return a.leavesBaseline() && !a.isPinned() }
+
+// mayBeResized is false if the attempt certainly has the size that the user wrote.
+func (a *attempt) mayBeResized() bool {
+	return !a.report.GetOnBaseline() || a.answer.GetBaselineFromSearch()
+}
 
 func (e ending) wasRefused() bool { return e.onSlurm != nil && e.onSlurm.wasRefused() }
 
@@ -64,10 +61,37 @@ func (j *Job) hasSecondChoice(ctx context.Context, a *attempt) bool {
 	return err == nil && !slices.Contains(question.GetUnavailableMachineTypes(), answer.GetConfiguration().GetMachineType())
 }
 
-// repeatIfNeeded runs a job again if it did not get the machines of a size that Karasu chose or, with [Job.Rerun], has
-// failed there. It returns the last ending. restoreInput is the result of [markInput].
+// otherOwnSize returns the size that the job has without Karasu, or nil if the attempt has that size or it is unknown.
+func (j *Job) otherOwnSize(ctx context.Context, a *attempt) *karasuv1.Configuration {
+	if !a.mayBeResized() {
+		return nil
+	}
+	question := proto.CloneOf(a.report.GetRun())
+	question.RunId, question.DryRun, question.NoTrial, question.OnOwnSize = "", true, true, true
+	own := ownSizeOffline(question, a.answer)
+	if a.online {
+		if answer, err := j.ask(ctx, question); err == nil {
+			own = answer.GetConfiguration()
+		}
+	}
+	if proto.Equal(own, a.report.GetConfiguration()) {
+		return nil
+	}
+	return own
+}
+
+// ownSizeOffline stands in for the daemon, which alone knows the own size of a searched command with placeholders.
+func ownSizeOffline(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunResponse) *karasuv1.Configuration {
+	if own := r.GetBaseline(); own != nil && answer.GetBaselineFromSearch() {
+		return own
+	}
+	return answer.GetBaseline()
+}
+
+// repeatIfNeeded runs a job again if it did not get the machines of a size that Karasu chose, or has failed there and
+// may be repeated. It returns the last ending. restoreInput is the result of [markInput].
 func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signals signalQueue, restoreInput func() bool) ending {
-	mayRerun, back := j.Rerun, noRetreat
+	wasRepeated, back := false, noRetreat
 	var missed []*karasuv1.Configuration
 	wasMissed := func(size *karasuv1.Configuration) bool {
 		return slices.ContainsFunc(missed, func(other *karasuv1.Configuration) bool { return proto.Equal(size, other) })
@@ -78,33 +102,40 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 			missed = append(missed, size)
 			j.Note("the job did not get its machines (%s), which does not count against its size", end.note)
 		}
-		endedOnSlurm := end.onSlurm != nil && (end.onSlurm.Kind == Stopped || end.onSlurm.Kind == NotStarted)
-		failed := a.report.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || endedOnSlurm
-		canTakeBaseline := a.retreat() == toBaseline && back < toBaseline && !wasMissed(a.answer.GetBaseline())
-		canTakeOwnSize := a.retreat() == toOwnSize && back < toOwnSize && !wasMissed(a.report.GetRun().GetBaseline())
-		mayRunAgain := lackedMachines || mayRerun && failed
-		hasLostInput := mayRunAgain && !restoreInput()
-		needsRerun := mayRerun && failed && (!a.report.GetOnBaseline() || a.failedProbation)
+		ownSize := sync.OnceValue(func() *karasuv1.Configuration { return j.otherOwnSize(ctx, a) })
+		canTakeOwnSize := func() bool { return back < toOwnSize && ownSize() != nil && !wasMissed(ownSize()) }
+		canTakeBaseline := a.leavesBaseline() && back < toBaseline && !wasMissed(a.answer.GetBaseline())
+		needsRepeat := !wasRepeated && j.mayRepeat(ctx, a, end) && canTakeOwnSize() && !lacksMoreOn(ownSize(), a.report)
+		mayRunAgain := lackedMachines || end.isRejected || needsRepeat
+		// A job that Slurm has rejected has read nothing.
+		hasLostInput := mayRunAgain && !restoreInput() && !end.isRejected
 		switch {
 		// A quota concerns the size, so the baseline comes before another machine type.
 		case end.wasRefused() && canTakeBaseline:
 			back = toBaseline
 			j.Note("the job cannot start on that size; running it again")
-		case lackedMachines && hasLostInput && !end.wasRefused():
+		case lackedMachines && hasLostInput:
 			j.Note("the job gets no other size, because its standard input is a pipe that it may have read; redirect that from a file")
 			return end
 		case lackedMachines && j.hasSecondChoice(ctx, a):
 			back, j.unavailable = noRetreat, append(j.unavailable, size.GetMachineType())
-		case lackedMachines && canTakeBaseline && a.isTuned(), end.wasRefused() && canTakeOwnSize:
-			back = a.retreat()
+		case lackedMachines && canTakeBaseline && a.isTuned():
+			back = toBaseline
 			j.Note("the job cannot start on that size; running it again")
-		case needsRerun && hasLostInput && !end.wasRefused():
+		case end.isRejected && canTakeOwnSize():
+			back = toOwnSize
+			j.Note("the job cannot start on that size; running it again")
+		case needsRepeat && hasLostInput:
 			j.Note("the job is not repeated, because its standard input is a pipe that it may have read; redirect that from a file")
 			return end
-		case needsRerun:
-			mayRerun = false
-			j.Note("the job failed with exit code %d; running it again", end.code)
+		case needsRepeat:
+			wasRepeated, back = true, toOwnSize
+			if j.Rerun && !a.answer.GetBaselineFromSearch() { // the daemon may know a remedy, such as more memory
+				back = noRetreat
+			}
+			j.Note("the job %s; running it again", end.describeFailure())
 		default:
+			failed := a.report.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED
 			if end.onSlurm == nil && failed && template(j.Command).hasType() && j.hasSecondChoice(ctx, a) {
 				j.Note("%s", ShortageHint)
 			}

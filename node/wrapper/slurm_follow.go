@@ -56,7 +56,7 @@ type follower struct {
 	changed func()
 	// outlastsSession is true if a batch job stays in the queue when a logout terminates this process.
 	outlastsSession bool
-	// submission is nil unless this process has submitted the job from a session of its own.
+	// submission is nil unless the job is submitted from a session of its own.
 	submission   *submission
 	signals      signalQueue
 	instructions <-chan instruction

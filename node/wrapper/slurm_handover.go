@@ -33,6 +33,9 @@ func (c *slurmCommand) limitForTuning(machineType string) float64 {
 
 // timed returns the command with the time limit of a size. A trial has a known input, so it gets more only if it needs that.
 func (c *slurmCommand) timed(command *slurm.Command, size *karasuv1.Configuration, isTrial bool) *slurm.Command {
+	if c.extendedSeconds > 0 {
+		return command.WithTimeLimit(c.extendedSeconds)
+	}
 	l := c.resourcesOn(size.GetMachineType()).Limit
 	if isTrial && l.HasWholeTrials {
 		return command

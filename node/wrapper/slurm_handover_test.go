@@ -56,7 +56,8 @@ func TestShortTrialsOfAnEarlierReleaseRaiseTheTimeLimit(t *testing.T) {
 				Note: func(format string, args ...any) { notes += fmt.Sprintf(format, args...) },
 			}
 			setup := &karasuv1.TrialSetup{Sizing: []byte(`{"MachineType": "batch", "Layout": {"Unit": "node", "Own": 8}}`), ShortPlan: []byte(c.plan)}
-			j.AdoptSizing(t.Context(), daemonWithSetup{setup: setup})
+			j.Director = daemonWithSetup{setup: setup}
+			j.AdoptSizing(t.Context())
 			j.AdoptRuntimes(t.Context(), daemonWithSearch{search: c.search})
 
 			line := strings.Join(j.parse().build(&karasuv1.FinishRunRequest{Configuration: result}, "").Argv, " ")

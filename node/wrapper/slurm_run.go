@@ -18,7 +18,8 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	// Only a size that Karasu chose is given up, because the job can then run on another.
 	hasSecondChoice := sync.OnceValue(func() bool { return j.hasSecondChoice(ctx, a) })
 	f := &follower{job: call.Slurm, signals: signals, runtimePath: runtimePath}
-	f.keepsWaiting = func() bool { return a.retreat() == noRetreat && !hasSecondChoice() }
+	isResized := sync.OnceValue(func() bool { return a.leavesBaseline() || j.otherOwnSize(ctx, a) != nil })
+	f.keepsWaiting = func() bool { return !isResized() && !hasSecondChoice() }
 	f.wayOut = func() string { return wayOutOfRun(a, hasSecondChoice()) }
 	f.changed = func() {
 		if f.job.Progress != "" {
@@ -29,17 +30,41 @@ func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, en
 	if call.Slurm.Batch() && j.Stderr != nil { // srun must keep its terminal
 		job.Stderr = errorOutput
 	}
-	p, refusal := f.start(ctx, job, call.Argv, env, nil)
+	// Slurm records the session of a submission, which identifies a job that sbatch does not confirm.
+	var attributes *syscall.SysProcAttr
+	if call.Slurm.Batch() && a.mayBeResized() {
+		attributes = ownSession()
+	}
+	begun := time.Now()
+	p, refusal := f.start(ctx, job, call.Argv, env, attributes)
 	if p == nil {
 		return refusal
+	}
+	if attributes != nil {
+		f.submission = &submission{session: p.cmd.Process.Pid, begun: begun}
 	}
 	result := f.follow(ctx)
 	endLauncher(p)
 	result = errorOutput.explain(result)
+	isRejected := f.isRejected(result)
+	// A site's plugin may reject a request with any message, so only those that are not about the request are listed.
+	if isRejected && !result.Closed && !errorOutput.concernsAllJobs() && isResized() {
+		result.Refused = true
+	}
 	if result.Kind == Lost && result.JobID != "" {
 		j.Note("Slurm job %s may still be in the queue; to end it: scancel %[1]s", result.JobID)
 	}
-	return ending{code: f.exitCode(result), result: f.runResult(result), note: result.Note, onSlurm: &result}
+	return ending{code: f.exitCode(result), result: f.runResult(result), note: result.Note, onSlurm: &result, isRejected: isRejected}
+}
+
+// isRejected reports whether Slurm has not taken a job, and certainly will not run it. After most errors of sbatch, only
+// the queue can show that, because the controller may have accepted the job and lost its answer.
+func (f *follower) isRejected(end Ending) bool {
+	if end.Kind != NotStarted || end.MissedStart {
+		return false
+	}
+	isKnownFromQueue := end.JobID != "" || !f.job.Batch() || f.submission != nil && f.submission.answers > 0
+	return isKnownFromQueue || end.Refused || end.Closed
 }
 
 // endLauncher ends a command that outlasts its job, as salloc does after a time limit.

@@ -21,9 +21,11 @@ const (
 	slowLooks, maxLooks = 3, 12
 )
 
-// submission is one attempt of a supervisor to submit its job.
+// submission is one attempt to submit a job.
 type submission struct {
-	begun time.Time
+	// session is that of sbatch, which submits no other job.
+	session int
+	begun   time.Time
 	// looks counts the queries for a job that sbatch has not confirmed, and answers those that lacked it.
 	looks, answers int
 }
@@ -35,7 +37,7 @@ func (f *follower) seekUnconfirmed(ctx context.Context) bool {
 		return false
 	}
 	wasSlow := time.Since(s.begun) >= slowSubmission
-	id, err := f.job.SubmittedBy(ctx, os.Getpid(), s.begun) // a supervisor leads its session
+	id, err := f.job.SubmittedBy(ctx, s.session, s.begun)
 	if id != "" {
 		f.identify(id)
 		return true
@@ -57,7 +59,7 @@ func (s *supervisor) submitAndFollow(ctx context.Context, job Job, f *follower) 
 		rejection := &rejectionWriter{next: stderr, hidesLimit: true}
 		job.Stderr, job.Stdin = rejection, fromBeginning(os.Stdin)
 		s.unwatch()
-		f.submission = &submission{begun: time.Now()}
+		f.submission = &submission{session: os.Getpid(), begun: time.Now()} // a supervisor leads its session
 		p, refusal := f.start(ctx, job, s.order.Argv, s.order.Env, ownGroup())
 		if p == nil {
 			return Ending{Kind: NotStarted, Note: refusal.note, Start: time.Now()}
@@ -123,6 +125,9 @@ func (w *rejectionWriter) explain(end Ending) Ending {
 	}
 	return end
 }
+
+// concernsAllJobs reports whether the message is one that a job of any size could get.
+func (w *rejectionWriter) concernsAllJobs() bool { return w.atLimit.Load() || w.lostController.Load() }
 
 func (w *rejectionWriter) Write(p []byte) (int, error) {
 	const maxRejectionBytes = 4096 // later output is that of a job of srun

@@ -24,6 +24,7 @@ import (
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -51,7 +52,7 @@ type Job struct {
 	Command []string
 	// Detached states whether the command returns before the job ends; nil detects it.
 	Detached *bool
-	// Rerun repeats a run that failed on a tuned configuration, once.
+	// Rerun repeats a run that failed on a tuned configuration, once, even if no search has shown that to be harmless.
 	Rerun bool
 	// FirstAnswer, if set, sizes a job that has never completed. That size remains its baseline.
 	FirstAnswer FirstAnswer
@@ -61,7 +62,9 @@ type Job struct {
 	// 0 is [DefaultTimeout], or 20 seconds once it has accepted the connection.
 	Daemon  Daemon
 	Timeout time.Duration
-	Spool   Spool
+	// Director, which may be nil, knows the trials of the job's search.
+	Director karasuv1connect.TrialServiceClient
+	Spool    Spool
 	// Site is required for some commands: see [NeedsSite].
 	Site Site
 
@@ -148,9 +151,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	if given != nil && !proto.Equal(given, r.GetBaseline()) {
 		j.Note("--baseline %s is ignored: spark-submit sets executors, and its own settings are the baseline", report.Configuration(given))
 	}
-	if back == toOwnSize {
-		r.SizeUnstated = false
-	}
+	r.OnOwnSize = back == toOwnSize
 	question := proto.CloneOf(r)
 	question.DryRun = r.GetDryRun() || obstacle != "" // do not begin a trial that cannot be applied
 	if c, onSlurm := a.command.(*slurmCommand); onSlurm && obstacle == "" {
@@ -161,7 +162,11 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	if a.online = err == nil; !a.online {
 		a.answer, a.connected = j.Spool.lastGood(r), j.Timeout == 0 && connect.CodeOf(err) == connect.CodeDeadlineExceeded
 		a.answer.State, a.answer.Reason = "offline", message(err)
+		if r.GetOnOwnSize() {
+			a.answer.Configuration = ownSizeOffline(r, a.answer)
+		}
 	}
+	proposed := a.answer.GetConfiguration()
 	if c, onSlurm := a.command.(*slurmCommand); onSlurm {
 		obstacle = c.explainLackOfNodes(a.answer, obstacle)
 	}
@@ -172,21 +177,28 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 		a.answer.Configuration, a.answer.State, a.answer.Memory = a.answer.GetBaseline(), "baseline", nil
 		a.answer.Reason = "not tuned, because " + obstacle
 	}
-	if back != noRetreat && a.answer.GetBaseline() != nil {
+	if back == toBaseline && a.answer.GetBaseline() != nil {
 		a.answer.Configuration, a.answer.State, a.answer.Reason = a.answer.GetBaseline(), "fallback", "the job did not start on the previous size"
 	}
-	isTuned := a.answer.GetBaseline() != nil && !proto.Equal(a.answer.GetConfiguration(), a.answer.GetBaseline())
+	isTuned := !r.GetOnOwnSize() && a.answer.GetBaseline() != nil && !proto.Equal(a.answer.GetConfiguration(), a.answer.GetBaseline())
 	if refusal := refusalOfTuned(a.command, a.answer); refusal != "" && isTuned {
 		a.answer.Reason = fmt.Sprintf("%s is not used, because %s", report.Configuration(a.answer.GetConfiguration()), refusal)
 		a.answer.Configuration, a.answer.State = a.answer.GetBaseline(), "baseline"
 	}
 	if j.baselineFromSearch = a.answer.GetBaselineFromSearch(); j.baselineFromSearch && obstacle == "" {
-		a.command = j.onBaseline(a.command, a.answer.GetBaseline())
+		stated := a.answer.GetBaseline()
+		if r.GetOnOwnSize() {
+			stated = a.answer.GetConfiguration()
+		}
+		a.command = j.onBaseline(a.command, stated)
 	}
 	if s, ok := a.command.(*submit); ok {
 		s.adopt(a.answer)
 	}
 	c := a.answer.GetConfiguration()
+	if !proto.Equal(c, proposed) {
+		a.answer.Slowdown = nil
+	}
 	a.report = &karasuv1.FinishRunRequest{Run: r, Configuration: c, OnBaseline: proto.Equal(c, a.answer.GetBaseline())}
 	if c == nil && hasPlaceholders(j.Command) {
 		if err != nil {
@@ -199,6 +211,7 @@ func (j *Job) prepare(ctx context.Context, r *karasuv1.BeginRunRequest, back ret
 	}
 	j.Note("%s on %s (%s): %s", r.GetJob(), report.TunedConfiguration(c), a.answer.GetState(), a.answer.GetReason())
 	j.noteLimit(a.command, c)
+	j.extendLimit(ctx, a)
 	j.noteRanksOnGPUs(a.command, c)
 	j.noteRanksAsNodes(a.command, c)
 	explains := r.GetDryRun() && obstacle == "" // a real run leaves this to karasu tune status
@@ -350,7 +363,7 @@ func (j *Job) preRecord(a *attempt) (_ *entry, _ invocation, err error) {
 // usesLastGood reports whether the run has a tuned size from the spool. A pin is the user's own choice.
 func (a *attempt) usesLastGood() bool {
 	pinned := proto.Equal(a.answer.GetLastGood(), a.answer.GetBaseline())
-	return !a.online && !a.report.GetOnBaseline() && !pinned
+	return !a.online && !a.report.GetOnBaseline() && !pinned && !a.report.GetRun().GetOnOwnSize()
 }
 
 func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) ending {

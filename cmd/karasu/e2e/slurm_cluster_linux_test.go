@@ -97,6 +97,9 @@ func startSlurm(t *testing.T, name string, nodes int, settings string, accountin
 		plugin = "disabled"
 	}
 	writeFile(t, dir, "cgroup.conf", "CgroupPlugin="+plugin+"\n")
+	// With JobSubmitPlugins=lua, a user can have a rule of the site.
+	writeFile(t, dir, "job_submit.lua", `function slurm_job_modify() return slurm.SUCCESS end
+function slurm_job_submit(job) local rule = loadfile("`+dir+`/" .. (job.name or "") .. ".lua"); return rule and rule(job) or slurm.SUCCESS end`)
 	writeFile(t, dir, "munge.key", rand.Text()+rand.Text())
 	c.serve("munged", "--foreground", "--force", "--key-file="+dir+"/munge.key", "--socket="+dir+"/munge.sock", "--pid-file="+dir+"/munge.pid", "--seed-file="+dir+"/munge.seed")
 	c.await("munge", "--no-input", "--socket="+dir+"/munge.sock")

@@ -86,7 +86,7 @@ echo "sbatch: error: Batch job submission failed: Unable to contact slurm contro
 	u.search("--nodes 1,4 --min-runs 2 --efficiency 70% -- ./sbatch md.sh").ends(0, "Unable to contact", "Result: 4xbatch,")
 
 	u.slurm.must(append(u.inside, "touch", "outage")...)
-	u.begin("run --job md -- ./sbatch md.sh").ends(1, "md on 4xbatch")
+	u.begin("run --job md -- ./sbatch md.sh").ends(0, "md on 4xbatch", "md on 1xbatch")
 	if out := u.begin("run --job md -- ./sbatch md.sh").ends(0, "md on 4xbatch"); strings.Contains(out, "refused") {
 		t.Errorf("the outage counts as a refusal:\n%s", out)
 	}

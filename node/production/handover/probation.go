@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -32,8 +33,12 @@ func (p Production) failsAgain(run *karasuv1.TunedRun) bool {
 		hasSameSize := proto.Equal(other.GetConfiguration(), run.GetConfiguration())
 		return hasSameSize && other.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED && p.IsLost(other)
 	}
-	at := slices.Index(p, run)
-	return at > 0 && failedThere(run) && failedThere(p[at-1])
+	for _, earlier := range slices.Backward(p[:max(slices.Index(p, run), 0)]) {
+		if isRepeat := earlier.GetState() == jobs.SecondChoice; !isRepeat {
+			return failedThere(run) && failedThere(earlier)
+		}
+	}
+	return false
 }
 
 // ShowsCrash reports whether a run's output ends with errors that no completed run has printed.
@@ -49,7 +54,8 @@ func (p Production) IsLost(run *karasuv1.TunedRun) bool {
 	if run.GetForgiven() || run.GetLostNode() || succeeded(run) || p.lackedScriptsMemory(run) {
 		return false
 	}
-	return run.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || run.GetTimedOut() || p.ShowsCrash(run)
+	wasRejected := run.GetNotStarted() && run.GetFailedProbation()
+	return run.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED || run.GetTimedOut() || p.ShowsCrash(run) || wasRejected
 }
 
 // lackedScriptsMemory reports whether a run was killed at the very memory that its script asked for, and the job has since

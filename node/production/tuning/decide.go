@@ -67,7 +67,7 @@ func (l *ledger) guard(w model.Workload) policy.Guard {
 		MinNodes: int(t.GetBounds().GetMinNodes()), MaxNodes: int(t.GetBounds().GetMaxNodes()), MachineTypes: t.GetBounds().GetMachineTypes(),
 	}, Memory: given.GetCanSetMemory() && given.GetTuneMemory(), MaxMemoryBytes: t.GetBounds().GetMaxMemoryBytes()}
 	g.BaselineFromSearch, g.BaselineEnlarged = l.state.GetBaselineFromSearch(), l.baseline().EnlargedForSeconds > 0
-	g.OnSlurm = l.ranOnSlurm()
+	g.OnSlurm, g.CannotRepeat = l.ranOnSlurm(), given.GetCannotRepeat()
 	switch _, err := l.advisor.Catalog.Lookup(w.Infrastructure, t.GetBaseline().GetMachineType()); {
 	case given.GetObserveOnly():
 		g.Obstacle = observedReason

@@ -286,7 +286,8 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 	// These describe the client as it is now, so a request without them clears them.
 	given.AcceptsAllocation = r.GetAcceptsAllocation()
 	given.GpuNodes = r.GetGpuNodes()
-	given.UnavailableMachineTypes = nil // they hold for one run
+	given.UnavailableMachineTypes, given.OnOwnSize = nil, false // they hold for one run
+	given.CannotRepeat, given.GlueJob = r.GetCannotRepeat(), r.GetGlueJob()
 	given.CanSetMemory = r.GetCanSetMemory()
 	given.ObserveOnly = r.GetObserveOnly()
 	given.SizeUnstated, given.ScriptHasDeparted = r.GetSizeUnstated(), r.GetScriptHasDeparted()

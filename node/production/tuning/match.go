@@ -147,7 +147,7 @@ func (l *ledger) storeReports() {
 			w.InputBytes = e.GetInputBytes()
 			r := model.Run{
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
-				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()),
+				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()), TimeLimitSeconds: float64(e.GetUsage().GetGrantedSeconds()),
 			}
 			origin := jobs.ReportOrigin
 			switch {

@@ -18,10 +18,13 @@ const crashNote = "its output ends with signs of a crash"
 
 func (l *ledger) production() handover.Production { return l.status.GetHistory() }
 
+func (l *ledger) isOnResult(e *karasuv1.TunedRun) bool {
+	return l.state.GetBaselineFromSearch() && e.GetOnBaseline() && e.GetGeneration() == l.state.GetGeneration()
+}
+
 // isOnProbation reports whether the job returns to its own size if a run is lost.
 func (l *ledger) isOnProbation(e *karasuv1.TunedRun) bool {
-	isOnResult := l.state.GetBaselineFromSearch() && e.GetOnBaseline() && e.GetGeneration() == l.state.GetGeneration()
-	if !isOnResult {
+	if !l.isOnResult(e) {
 		return false
 	}
 	own, _ := l.facts(l.state.GetSettings(), change{}).Fallback()
@@ -39,14 +42,15 @@ func (l *ledger) discountCrash(e *karasuv1.TunedRun) {
 	}
 }
 
-// enforceProbation returns the job to its own size once a run on probation is lost.
+// enforceProbation returns the job to its own size once a run on probation is lost, or Slurm has rejected its result.
 func (l *ledger) enforceProbation() {
 	hasSucceededSince := false
 	for _, e := range slices.Backward(l.status.GetHistory()) {
 		hasSucceededSince = hasSucceededSince || e.GetOnBaseline() && e.GetResult() == succeeded
 		// Several inputs may run at once, so a Slurm job can be killed after a later one has succeeded.
 		isOpen := !hasSucceededSince || e.GetUsage() != nil && handover.WasKilled(e)
-		if isOpen && l.production().IsLost(e) && l.isOnProbation(e) {
+		isRejected := l.isOnResult(e) && l.wasRejectedForItsSize(e)
+		if isOpen && (isRejected || l.production().IsLost(e) && l.isOnProbation(e)) {
 			f := l.facts(l.state.GetSettings(), change{})
 			f.IsCondemned, e.FailedProbation = true, true
 			l.setBaseline(handover.Decide(f))
@@ -79,8 +83,12 @@ func (l *ledger) describeProbation(resume string) string {
 	if !isNamed {
 		size = "a larger size that has worked"
 	}
-	return fmt.Sprintf("; the job has %s, because a run on its search's result, %s, was lost; if the size was not the cause, use %s",
-		size, report.Configuration(e.GetConfiguration()), resume)
+	fate := "lost"
+	if e.GetNotStarted() {
+		fate = "refused by Slurm"
+	}
+	return fmt.Sprintf("; the job has %s, because a run on its search's result, %s, was %s; if the size was not the cause, use %s",
+		size, report.Configuration(e.GetConfiguration()), fate, resume)
 }
 
 // reopenProbation returns a resumed job to its search's result at once, so that its status names the size of its next run.

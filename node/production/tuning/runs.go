@@ -47,6 +47,8 @@ func checkBegin(r *karasuv1.BeginRunRequest) (model.Workload, error) {
 		return w, invalid("job", "is missing")
 	case r.GetRunId() == "" && !r.GetDryRun(), len(r.GetRunId()) > maxRunID:
 		return w, invalid("run_id", "must have 1 to %d bytes", maxRunID)
+	case len(r.GetGlueJob()) > model.MaxName:
+		return w, invalid("glue_job", "must have at most %d bytes", model.MaxName)
 	case !(usd >= 0 && runs >= 0 && usd+runs <= maxBudget), usd > 0 && runs > 0:
 		return w, invalid("budget", "must be a positive number, either of USD or of runs")
 	}
@@ -147,6 +149,10 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 	if err := l.avoidShortage(ctx, r, out); err != nil {
 		return nil, err
 	}
+	if r.GetOnOwnSize() {
+		l.giveOwnSize(out)
+	}
+	l.addSlowdown(out, j)
 	if !r.GetDryRun() {
 		e := l.enter(r, s.advisor.Now())
 		e.Peers = out.GetPeers()
@@ -235,6 +241,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 		}
 		l.recordRates(e, r)
 		l.recordShortage(e, r)
+		l.forgetRejections(e, r)
 	}
 	if err := l.link(ctx, e, logs...); err != nil {
 		return nil, err

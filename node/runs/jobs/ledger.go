@@ -23,7 +23,7 @@ const ReportOrigin = job.ProductionOrigin
 // UnknownFramework labels a tuned command of which nothing else is known.
 const UnknownFramework = "command"
 
-// SecondChoice is the state of a run that got another machine type, because that of its size was unavailable.
+// SecondChoice is the state of a run that alone got another size, because its usual one was unavailable or had just failed.
 const SecondChoice = "second choice"
 
 // Start returns when a tuned run began.

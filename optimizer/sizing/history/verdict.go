@@ -52,7 +52,7 @@ var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",
 	Excused:        "late or lost for another cause than its size",
-	SecondChoice:   "a second choice during a shortage",
+	SecondChoice:   "a second choice for one run",
 	Forgiven:       "late or lost before tuning was resumed",
 	Restarted:      "restarted, so the runtime is only that of its last attempt",
 	Ambiguous:      "began or ended in an hour in which the clocks changed",

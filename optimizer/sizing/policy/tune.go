@@ -41,6 +41,8 @@ type Guard struct {
 	OnSlurm bool
 	// Rerun asks for a configuration that is known to work.
 	Rerun bool
+	// CannotRepeat is true if nothing repeats a failed run, so that a failed trial would cost the job its output.
+	CannotRepeat bool
 	// SuspectsPeak is true if the run may repeat a peak that was late a week ago.
 	SuspectsPeak bool
 	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
@@ -219,6 +221,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(d.Incumbent, search.TuningSettled, "a run was unusually fast; checking whether the job has changed")
 	case t.holds(d.Incumbent) && (!t.isEnlarged() || t.prefersSpeed(d.Incumbent)): // otherwise a smaller size serves the goal
 		t.run(d.Incumbent, search.TuningSettled, t.whyHeld())
+	case g.CannotRepeat:
+		t.run(d.Incumbent, search.TuningSettled, "the job makes no trial, because it has no retry")
 	case t.missesTarget() || t.isEnlarged():
 		t.weighSizes(t.trialCandidates(d.Incumbent))
 		t.memoryTrial()

@@ -31,7 +31,7 @@ func (t tuner) suspend(obstacle string) {
 func (t tuner) leaveLateBaseline() {
 	g, d := &t.guard, t.decision
 	d.Incumbent = t.incumbent(calc.Filter(t.withinBounds(d.Candidates), t.mayStandIn), t.pricedMisses())
-	isFree := !g.Paused && !g.Rerun && !g.TrialPending
+	isFree := !g.Paused && !g.Rerun && !g.CannotRepeat && !g.TrialPending
 	if isFree {
 		t.weighSizes(calc.Filter(t.trialCandidates(d.Incumbent), t.mayStandIn))
 		return

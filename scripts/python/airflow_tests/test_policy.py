@@ -146,6 +146,14 @@ def fleet(dags: Any, client: Client) -> None:
 
 
 @pytest.mark.usefixtures("fleet")
+def test_a_task_without_a_retry_makes_no_trial(client: Client) -> None:
+    for task, may_try in (("tuned.emr_cluster", True), ("tuned.serverless", False)):
+        client.call("TuneService/UpdateTuning", {"job": task, "unpin": True})
+        status = client.call("TuneService/GetTuning", {"job": task})["tuning"]
+        assert ("has no retry" not in status["reason"]) == may_try, status
+
+
+@pytest.mark.usefixtures("fleet")
 @pytest.mark.parametrize("task", TASKS)
 def test_tuning_changes_only_the_size(client: Client, task: str) -> None:
     (observed,), (tuned,) = submitted(f"observed.{task}"), submitted(f"tuned.{task}")

@@ -2,7 +2,6 @@ package search
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -160,19 +159,12 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		a.Note("%s", note)
 	}
 	if c.Format == "sbatch" && !searched.IsKnown() {
-		warnOfTimeLimit(a, r)
+		if text, err = c.withTimeLimit(a, r, text); err != nil {
+			return err
+		}
 	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
-}
-
-// warnOfTimeLimit states the runtime of a job with runs, whose script and time limit only a search would have seen.
-func warnOfTimeLimit(a *cmdutil.App, r *karasuv1.RecommendResponse) {
-	first := cmp.Or(r.GetPredictions()...)
-	if seconds := first.GetRuntimeHighSeconds(); r.GetJobModel() != nil && seconds > 0 {
-		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu has not seen its script",
-			report.Seconds(seconds), report.Configuration(first.GetConfiguration()))
-	}
 }
 
 // sizeAsTrials makes a plan use the options and variables with which a job's trials were sized on Slurm.

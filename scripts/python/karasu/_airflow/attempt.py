@@ -260,6 +260,8 @@ class Attempt:
             return lasting
         # The limit of a cluster that several tasks use comes from the reports of its earlier runs.
         run["limitSeconds"] = 0 if self._created else self._adapter.timeout(definition)
+        # No retry would leave a shared cluster, which the user has accepted by letting it be tuned.
+        run["cannotRepeat"] = not (self.task.retries or self._created)
         if self._instance.try_number > 1:
             return Obstacle("a retry runs on the task's own settings")
         self._daemon.catch_up()
@@ -306,6 +308,8 @@ class Attempt:
                 size.get("varyMachineType") and self.task.retries and not self._created
             ),
         )
+        if form == "glue":  # Its log has no labels.
+            run["glueJob"] = self._adapter.application(definition.value)
         if known and "pricing" in size:
             run["pricing"] = size["pricing"]
         if not definition.own_job():

@@ -83,8 +83,8 @@ def _classify(task: Any, switch: Obstacle | None) -> Coverage:
     obstacle = obstacle or eligibility.obstacle(adapter, created, by_macro=by_macro) or switch
     if obstacle:
         return replace(row, status=Status.OBSERVED, reason=obstacle.reason, edit=obstacle.remedy)
-    if not task.retries:
-        reason = "without a retry, a failed trial fails the DAG run"
+    if not (task.retries or created):
+        reason = "without a retry, it makes no trial, and keeps a size that has worked"
         return replace(row, status=Status.TUNED, reason=reason, edit="set retries=1")
     reason = "provided that its definition states a size when the task runs" if late else ""
     return replace(row, status=Status.TUNED, reason=reason)
