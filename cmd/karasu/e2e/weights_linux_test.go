@@ -76,3 +76,28 @@ func TestASearchMeasuresARatioItself(t *testing.T) {
 		newcomer.line("jobs delete train --yes")
 	}
 }
+
+// The peers' jobs are five times slower below eight nodes, where the newcomer's has no cliff.
+func TestASearchChecksACliffThatHasClosedAllItsSizes(t *testing.T) {
+	t.Parallel()
+	newcomer := startHome(t, "newcomer", "--hub")
+	const peers = 3
+	for i := range peers {
+		table := "infrastructure,framework,algorithm,job,input_bytes,machine_type,nodes,runtime_s\n"
+		for _, nodes := range []int{2, 4, 6, 8, 12} {
+			seconds := 60 + 1500/nodes
+			if nodes < 8 {
+				seconds *= 5
+			}
+			table += fmt.Sprintf("aws-emr,spark,grep,scan,20GB,m4.2xlarge,%d,%d\n", nodes, seconds+5*i)
+		}
+		startHome(t, fmt.Sprint("peer", i), "--bootstrap", newcomer.address).importTable(table)
+	}
+	newcomer.eventually("all records arrive", func() bool { return newcomer.status().ReceivedRecords == 2*peers })
+	script := writeFile(t, t.TempDir(), "scan.sh", "case $1 in 2) t=328;; 4) t=215;; 6) t=195;; 8) t=190;; *) t=182;; esac; echo $t >$KARASU_RUNTIME_FILE")
+	for nodes, want := range map[string]string{"2,4,6,8,12": "Result: 2x", "2,8,12": "would lack memory according to other organisations (2xm4.2xlarge)"} {
+		const search = "search run --job scan --infrastructure aws-emr --framework spark --algorithm grep --input 20GB --machine-types m4.2xlarge --nodes "
+		newcomer.types(search+nodes+" -- sh "+script+" {nodes}", "", 0, want)
+		newcomer.line("jobs delete scan --yes")
+	}
+}

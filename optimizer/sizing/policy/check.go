@@ -34,6 +34,8 @@ func (p *Planner) CheckRelated(t Trial, problem *search.Problem, forecasts []sea
 	if runsTooRarely || p.job.Runs() == 0 {
 		return t
 	}
+	// A search also ends if the peers' cliff leaves it no size, although its model would go on.
+	t.Stop = t.Stop || t.Next < 0
 	best := p.sizeToCheck(problem, incumbent)
 	if problem.Objective == search.Runtime { // half of the fastest size is no rival
 		return p.checkSecondSize(t, best, problem, forecasts, open)
