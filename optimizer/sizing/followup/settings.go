@@ -134,7 +134,8 @@ func (r *Record) judge(j *facts.Job, from, to history.Spell) *Change {
 	// The total must bear the verdict out: failures or heavy runs can consume what a typical run saves.
 	total := m.saved - lost
 	confirmed := c.Verdict == Cheaper && total > 0 || c.Verdict == Costlier && total < 0
-	if confirmed && c.After.USD != nil {
+	// As in tuning, one slow run before the change must not count as a saving in every later one.
+	if confirmed && c.After.USD != nil && c.Before.Runs >= params.MinBaselineRuns {
 		c.SavedUSD = &total
 	}
 	return c
