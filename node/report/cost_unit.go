@@ -70,8 +70,7 @@ func SpendingCaveat(s *karasuv1.TrialSpending) string {
 	case s.GetAssumesRates():
 		return "Slurm's billing was not recorded for all trials, so that cost assumes the present rates."
 	case s.GetHadOtherRates():
-		return "The runs are listed at the present rate of production's request; some trials were billed at other rates. " +
-			"If the weights or the job's memory have changed since, the result may be outdated until you resume the search."
+		return "The runs are listed at the present rate of production's request; some trials were billed at other rates."
 	}
 	return ""
 }

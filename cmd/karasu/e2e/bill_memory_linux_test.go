@@ -62,7 +62,7 @@ func TestAJobKeepsItsUnitWhenItsMemoryIsNoLongerBilled(t *testing.T) {
 	j.night()
 	j.savings()
 	j.texts()
-	if status := j.line("search status --job md"); !strings.Contains(status, "were billed at other rates") || !strings.Contains(status, "resume the search") {
+	if status := j.line("search status --job md"); !strings.Contains(status, "were billed at other rates") {
 		t.Errorf("nothing explains why the runs do not add up to the search's cost:\n%s", status)
 	}
 }
@@ -94,4 +94,30 @@ func TestAnExtendedStudyKeepsItsUnit(t *testing.T) {
 			t.Errorf("with the sizes %s, the study has another unit:\n%s", sizes, output)
 		}
 	}
+}
+
+func TestASearchRanksItsTrialsByThePresentWeights(t *testing.T) {
+	t.Parallel()
+	j := &billedJob{unit: "gpu", gib: 4, inputMB: 2000, partitions: []billedPartition{
+		{name: "volta", model: "v100", speed: 200, cpu: 1, gpu: 20}, {name: "ampere", model: "a100", speed: 400, cpu: 1, gpu: 70},
+	}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	j.search("--min-runs 6")
+	j.types("search status --job md", "", 0, "Result: 1xvolta")
+	j.partitions[0].gpu = 80
+	j.writeWeights()
+	j.decide("run --job md")
+	j.types("search status --job md", "", 0, "Result: 1xampere")
+}
+
+// A trial on two cores gets only their share of the memory, so Slurm bills it less than any larger size. Production keeps all of it.
+func TestASearchRanksBySlurmsBillForProductionAndNotForItsTrials(t *testing.T) {
+	t.Parallel()
+	j := &billedJob{unit: "core", gib: 16, inputMB: 4000, partitions: []billedPartition{{name: "main", speed: 200, cpu: 1, gib: 1}}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	j.editScript("--mem=16384M", "--mem-per-cpu=2048M")
+	if got := resultIn(j.search("--unit core --nodes 2,8 --min-runs 2")); got != "8xmain-1cpu" || j.lastHours() > 2 {
+		t.Errorf("the search has found %q after these bills:\n%s", got, j.billed())
+	}
+	j.types("search status --job md", "", 0, "Result: 8xmain-1cpu")
 }

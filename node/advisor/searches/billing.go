@@ -20,6 +20,8 @@ const (
 	// maxUsages and maxUsageBytes bound the measurements in a search's terms.
 	maxUsages, maxUsageBytes = 64, 200
 	maxBillingFactor         = 1e9
+	// rateTolerance is the relative error of an interpolated rate.
+	rateTolerance = 0.02
 )
 
 // Billing returns the rates that this request's client has sent, or nil.
@@ -34,6 +36,23 @@ func (s *Search) takeBilling(terms *karasuv1.TrialTerms) *karasuv1.TrialTerms {
 		script.BillingRates = s.logbook.GetTerms().GetScript().GetBillingRates()
 	}
 	return terms
+}
+
+// WasRankedByOtherRates reports whether the search seeks the lowest bill, and its latest client knew other rates than
+// the job has now. A production run brings new ones after a change of Slurm's weights.
+func (s *Search) WasRankedByOtherRates(now goal.Bill) bool {
+	script, objective := s.logbook.GetTerms().GetScript(), search.Objective(s.Settings.GetObjective())
+	seeksLowestBill := s.Settings.GetMinEfficiency() == 0 && (objective == search.Cost || objective == search.CoreHours)
+	if script == nil || !seeksLowestBill || len(now) == 0 {
+		return false
+	}
+	then := jobs.BillOf(script.GetBillingRates())
+	for size, earlier := range then {
+		if rate, isKnown := now.Rate(size); isKnown && math.Abs(rate-earlier) > rateTolerance*earlier {
+			return true
+		}
+	}
+	return len(then) == 0 // its rates followed the cores
 }
 
 // BillingFactor returns the [search.Candidate.BillingFactor] of a size whose job has no bill, because it has prices or
@@ -88,13 +107,12 @@ func inCostUnit(spent *karasuv1.TrialSpending, logbook *karasuv1.Logbook, state 
 
 // hadOtherRate reports whether Slurm has billed a core hour of a trial otherwise than the steps on its size state.
 func hadOtherRate(t *karasuv1.LoggedTrial, steps []*karasuv1.SearchStep) bool {
-	const tolerance = 0.02 // for interpolated rates
 	at := slices.IndexFunc(steps, func(step *karasuv1.SearchStep) bool { return sizeOfStep(step) == sizeOf(t) && step.GetCoreHours() > 0 })
 	if at < 0 || t.GetBillingHours() == 0 {
 		return false
 	}
 	stated := t.GetCost() * steps[at].GetBillingHours() / steps[at].GetCoreHours()
-	return math.Abs(stated-t.GetBillingHours()) > tolerance*t.GetBillingHours()
+	return math.Abs(stated-t.GetBillingHours()) > rateTolerance*t.GetBillingHours()
 }
 
 // checkRequest validates what the terms say about the bill and the usage of a Slurm job.
