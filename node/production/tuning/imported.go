@@ -1,9 +1,7 @@
 package tuning
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -14,11 +12,12 @@ import (
 )
 
 // importedBaseline returns the size of a job whose runs were imported. Undated ones show no latest size, so it is
-// the size of most of them. Without one, they are a benchmark, and the job starts on the recommended size.
-func (l *ledger) importedBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, latest *model.Run) (model.Configuration, error) {
+// the size of most of them. Without one, they are a benchmark, and the size is nil: only the user knows it.
+func (l *ledger) importedBaseline(ctx context.Context, latest *model.Run) (*karasuv1.Configuration, error) {
 	completed := history.Completed(history.Wrap(l.withChosenSizes(l.comparableRuns())))
 	if !latest.Start.IsZero() || len(completed) == 0 {
-		return l.observed(ctx, latest)
+		size, err := l.observed(ctx, latest)
+		return wire.FromConfiguration(size), err
 	}
 	usual, onUsual := history.History{Runs: completed}.Latest().Configuration, 0
 	for _, run := range completed {
@@ -26,48 +25,10 @@ func (l *ledger) importedBaseline(ctx context.Context, r *karasuv1.BeginRunReque
 			onUsual++
 		}
 	}
-	if 2*onUsual > len(completed) || !canApply(r, wire.FromConfiguration(usual)) {
-		return usual, nil
+	if 2*onUsual <= len(completed) {
+		return nil, nil
 	}
-	// The candidates of one machine type are finer, so only the open question has the answer of karasu recommend.
-	remark := "the job's runs show no current size, so it starts on the recommended one"
-	size, err := l.recommended(ctx, r)
-	if size.GetMachineType() != usual.MachineType {
-		remark += " for its machine type"
-		size, err = l.recommended(ctx, r, usual.MachineType)
-	}
-	switch {
-	case err != nil && !errors.Is(err, model.ErrInvalid):
-		return usual, err
-	case size == nil: // as for rates, which no target applies to
-		l.remark = "the job's runs show no current size, so this one is assumed; --baseline sets another"
-		return usual, nil
-	}
-	l.remark = remark + ", which " + l.describeRecommended(size) + "; --baseline sets another"
-	return wire.ToConfiguration(size)
-}
-
-// recommended returns the best size for a run among some machine types, or among all. It is nil if there is none.
-func (l *ledger) recommended(ctx context.Context, r *karasuv1.BeginRunRequest, machineTypes ...string) (*karasuv1.Configuration, error) {
-	answer, err := l.advisor.Recommend(ctx, &karasuv1.SearchSettings{
-		Workload:      &karasuv1.Workload{Job: l.status.GetJob(), InputBytes: r.GetInputBytes()},
-		TargetSeconds: l.state.GetSettings().GetTargetSeconds(), MachineTypes: machineTypes,
-	}, nil)
-	return cmp.Or(answer.GetPredictions()...).GetConfiguration(), err
-}
-
-// describeRecommended names the goal of [ledger.recommended], which may not be the one that the user last asked about.
-func (l *ledger) describeRecommended(size *karasuv1.Configuration) string {
-	w, _ := l.workload()
-	clause := "takes the fewest core hours"
-	machine, _ := l.advisor.Catalog.Lookup(w.Infrastructure, size.GetMachineType()) // an unknown one has no price
-	if isBilled := len(l.billing.GetRates()) > 0 && !l.billing.GetFollowCores(); isBilled || machine.USDPerHour > 0 {
-		clause = "costs least"
-	}
-	if l.state.GetSettings().GetTargetSeconds() > 0 {
-		clause += " within the target"
-	}
-	return clause
+	return wire.FromConfiguration(usual), nil
 }
 
 // importedSize is [ledger.importedBaseline], or nil if the job has no imported size that its client can apply.
@@ -80,8 +41,7 @@ func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) 
 	if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); !executors && r.GetFramework() == "spark" {
 		return nil, nil
 	}
-	c, err := l.importedBaseline(ctx, r, latest)
-	return wire.FromConfiguration(c), err
+	return l.importedBaseline(ctx, latest)
 }
 
 // withChosenSizes returns the runs whose size may become a baseline. That excludes an allocation, and what a Slurm script
