@@ -13,28 +13,28 @@ import (
 type Exits struct {
 	// Refused lines lead back into the real folder, from a file that is not copied and so cannot be redirected.
 	Refused []string
-	// Asked lines need the user's consent. They are those of the script itself, and those of other files that name existing output.
+	// Asked lines need the user's consent. They are those of the script itself, and those of other files that name
+	// output, or existing files that the user can write.
 	Asked []string
-	// Warned lines name any other place that the user can write. Most are inputs.
-	Warned []string
 }
 
 var (
 	// loadsSoftware matches the lines that only prepare the environment.
 	loadsSoftware = lazyregexp.New(`^((module|ml|source|\.|spack load|conda activate) [^;&|>]*$|(export +)?\w*(_PATH|PYTHONPATH|\bPATH)=[^;&|>]*$)`)
+	// searchPath matches the variables that say where programs and libraries are.
+	searchPath = lazyregexp.New(`^(export +)?(\w*(LIBRARY|PREFIX|PLUGIN|INCLUDE|CONFIG)_|CUDA_|ROCM_|PYTHON)?PATH$`)
 	// relativeExit matches the parent folder, a home folder, a cd without an argument, and a temporary folder.
 	relativeExit = lazyregexp.New(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])|\.home\(\)|\b(mktemp|mkdtemp)\b`)
 	// placeVariable matches the names that sites give to their file systems, which may be set only within a job.
 	placeVariable = lazyregexp.New(`^(\w*_)?(HOME|P?SCRATCH|WORK(DIR)?|PROJECT|STORE|DATA)(_\w*)?$`)
 	// trialVariables have a path that is safe in a trial.
-	trialVariables = []string{"PWD", "SLURM_SUBMIT_DIR", "KARASU_RUNTIME_FILE", "PATH", "SHELL", "LD_LIBRARY_PATH", "PYTHONPATH"}
+	trialVariables = []string{"PWD", "SLURM_SUBMIT_DIR", "KARASU_RUNTIME_FILE", "KARASU_ABORT_FILE", "PATH", "SHELL", "LD_LIBRARY_PATH", "PYTHONPATH"}
 
 	// outputLabel matches the text before a path that is written, such as a setting's name or a command.
 	outputLabel = lazyregexp.New(`(?i)(^|[^a-z])(out|log|dest|dump)|output|save|write|checkpoint|ckpt|snapshot|restart|result|dirpath|` +
 		`(run|work|exp|experiment|model|root|train)[-_. :]*(dir|folder)|\b(cd|pushd|chdir|rm|rmtree|mv|cp|rsync|tee|mkdir|makedirs)\b|>\s*"?$|\s-o\s*$`)
-	// inputLabel matches the text before a path that is only read, even if it has checkpoints.
-	inputLabel     = lazyregexp.New(`(?i)pretrained|sys\.path|name_or_path|(^|[^a-z])(load|read|init|input|data)`)
-	checkpointName = lazyregexp.New(`(?i)^(checkpoint|ckpt|restart)([-_]?\d+|\.pth?)?$|\.(ckpt|cpt)$`)
+	// inputLabel matches the text before a path that is probably only read.
+	inputLabel = lazyregexp.New(`(?i)pretrained|sys\.path|name_or_path|(^|[^a-z])(load|read|init|input|data)`)
 )
 
 // Exits judges the job's script, arguments, variables and files. isCopied reports whether a copy has the
@@ -64,21 +64,21 @@ func (j *Job) Exits(isCopied func(name string) bool) (found Exits) {
 
 // needsConsent judges a line of the script itself.
 func (j *Job) needsConsent(line string) bool {
-	namesOutput := func(w word) bool { return j.riskOf(w, labelOf(line[:w.start]), true) == asked }
+	isAsked := func(w word) bool { return j.riskOf(w, labelOf(line[:w.start]), true) == asked }
 	switch {
 	case onlyLoadsSoftware(line):
 		return false
-	case slices.ContainsFunc(j.words(line), namesOutput):
+	case slices.ContainsFunc(j.words(line), isAsked):
 		return true
 	}
 	return !loadsSoftware.MatchString(line) && j.leadsOutside(line)
 }
 
-// onlyLoadsSoftware tells LD_LIBRARY_PATH from OUTPUT_PATH.
+// onlyLoadsSoftware tells LD_LIBRARY_PATH from ENERGY_PATH.
 func onlyLoadsSoftware(line string) bool {
 	name, _, isAssignment := strings.Cut(line, "=")
-	setsOutput := isAssignment && outputLabel.MatchString(name)
-	return loadsSoftware.MatchString(line) && !setsOutput
+	setsOtherPath := isAssignment && strings.HasSuffix(name, "PATH") && !searchPath.MatchString(name)
+	return loadsSoftware.MatchString(line) && !setsOtherPath
 }
 
 // leadsOutside reports whether a line has any path that could be harmed. Those that can be looked up are judged
@@ -128,14 +128,13 @@ type risk int
 
 const (
 	harmless risk = iota
-	warned
 	asked
 	refused
 )
 
 func (j *Job) addExitsOf(f *file, isRedirected bool, found *Exits) {
-	lists := map[risk]*[]string{warned: &found.Warned, asked: &found.Asked, refused: &found.Refused}
-	section, lookUps := "", 0
+	lists := map[risk]*[]string{asked: &found.Asked, refused: &found.Refused}
+	section, lookUps, needsConsent := "", 0, false
 	for number, line := range f.lines() {
 		if f.isShell && onlyLoadsSoftware(line) {
 			continue
@@ -146,12 +145,13 @@ func (j *Job) addExitsOf(f *file, isRedirected bool, found *Exits) {
 			if !strings.ContainsAny(w.text, "/$") {
 				continue
 			}
+			// A long list of files needs consent as a whole, so only its output is still shown.
 			lookUps++
-			if lookUps > maxLookUps && !outputLabel.MatchString(label) {
+			if lookUps > maxLookUps && needsConsent && !outputLabel.MatchString(label) {
 				continue
 			}
 			if r := j.riskOf(w, section+" "+label, isRedirected); r != harmless {
-				worst = max(worst, r)
+				worst, needsConsent = max(worst, r), true
 				paths = append(paths, "..."+label+w.text)
 			}
 		}
@@ -181,7 +181,7 @@ func labelOf(before string) string {
 	return before[max(0, strings.LastIndexAny(before, ",;"), strings.LastIndex(before, " --")):]
 }
 
-// riskOf judges a word by its label, and by what is at its path.
+// riskOf judges a word by what is at its path. A label cannot show that a file is only read, so it only adds to the risk.
 func (j *Job) riskOf(w word, label string, isRedirected bool) risk {
 	path, _ := j.expand(w.text)
 	if j.staysInFolder(w) {
@@ -192,8 +192,10 @@ func (j *Job) riskOf(w word, label string, isRedirected bool) risk {
 			return harmless
 		case isFolder && !inputLabel.MatchString(label), outputLabel.MatchString(label):
 			return refused
+		case len(filesAt(from(j.workDir, path))) > 0:
+			return asked
 		}
-		return warned
+		return harmless
 	}
 	if !filepath.IsAbs(path) && !strings.HasPrefix(path, "../") {
 		return harmless
@@ -203,10 +205,8 @@ func (j *Job) riskOf(w word, label string, isRedirected bool) risk {
 	if !isUserPath(path) || isUnmounted(path) || !CanBeHarmed(path) {
 		return harmless
 	}
-	files := filesAt(path)
-	hasCheckpoints := slices.ContainsFunc(files, checkpointName.MatchString) && !inputLabel.MatchString(label)
-	if hasCheckpoints || len(files) > 0 && outputLabel.MatchString(label) {
+	if len(filesAt(path)) > 0 || outputLabel.MatchString(label) {
 		return asked
 	}
-	return warned
+	return harmless
 }

@@ -84,7 +84,9 @@ func TestExitsOfTheScript(t *testing.T) {
 		"/usr/bin/time srun ./solver in/a.dat":    false,
 		"srun @/bin/solver; ~/bin/solver":         false,
 		"PATH=/usr/bin:/bin; ls":                  false,
-		"CORPUS_PATH=@/old\nwc $CORPUS_PATH":      false,
+		"CORPUS_PATH=@/old\nwc $CORPUS_PATH":      true,
+		"export ENERGY_PATH=@/old/md.xtc":         true,
+		"export LD_LIBRARY_PATH=@/old":            false,
 		"../bin/solver":                           false,
 		"cd @/case; cd $CASE/in; cd ~/alias":      false,
 	} {
@@ -105,11 +107,14 @@ func TestExitsOfNamedFiles(t *testing.T) {
 		{"case/settings.json", `{"output_dir": "@/old"}`, asked},
 		{"case/settings.json", "\uFEFF{\r\n\"output_dir\": \"~/old\"\r\n}\r\n", asked},
 		{"case/settings.json", `{"where": "@/run"}`, asked},
+		{"case/settings.json", "energy_file = @/old/md.xtc", asked},
+		{"case/settings.json", "energy_file = @/old/new.dat", harmless},
+		{"case/settings.json", strings.Repeat("in/a.dat\n", 2*maxLookUps) + "energy_file = @/old/md.xtc", asked},
 		{"case/settings.json", `{"output_dir": "../old"}`, asked},
 		{"case/settings.json", `{"output_prefix": "@/old/md"}`, asked},
-		{"case/settings.json", `{"output_dir": "@/new"}`, warned},
-		{"case/settings.json", `{"output_dir": "out", "corpus": "@/old"}`, warned},
-		{"case/settings.json", `{"model_name_or_path": "@/run"}`, warned},
+		{"case/settings.json", `{"output_dir": "@/new"}`, asked},
+		{"case/settings.json", `{"output_dir": "out", "corpus": "@/old"}`, asked},
+		{"case/settings.json", `{"model_name_or_path": "@/run"}`, asked},
 		{"case/settings.json", `{"output_dir": "@/case/in", "url": "https://example.org/tmp"}`, harmless},
 		{"case/conf/base.yaml", "checkpoint:\n  every: 5\n  dir: @/old/${name}", asked},
 		{"case/lib/paths.py", `parser.add_argument("--save", type=str, default="@/old")`, asked},
@@ -123,13 +128,13 @@ func TestExitsOfNamedFiles(t *testing.T) {
 		{"case/conf/base.yaml", "output_dir: ${oc.env:OLD,/nowhere}", asked},
 		{"case/conf/base.yaml", "output_dir: ${env:HOME}/old", asked},
 		{"case/conf/base.yaml", "output: ~", harmless},
-		{"case/lib/paths.py", `sys.path.append("@/run")`, warned},
+		{"case/lib/paths.py", `sys.path.append("@/run")`, asked},
 		{"case/settings.json", strings.Repeat("@/old/md.xtc\n", 2*maxLookUps) + "output: @/old", asked},
-		{"bin/solver", "#!/bin/sh\ncat @/case/in/a.dat", warned},
+		{"bin/solver", "#!/bin/sh\ncat @/case/in/a.dat", asked},
 	} {
 		s := newSite(t, map[string]string{"case/train.py": "from lib.paths import out\nopen('settings.json')", c.file: c.text})
 		got := s.job("python train.py --config-name base\n@/bin/solver\ncd in\nsh next.sh").Exits(allCopied)
-		for r, lines := range map[risk][]string{warned: got.Warned, asked: got.Asked, refused: got.Refused} {
+		for r, lines := range map[risk][]string{asked: got.Asked, refused: got.Refused} {
 			if r >= c.want && len(lines) > 0 != (r == c.want) {
 				t.Errorf("%s with %s: got %+v", c.file, c.text, got)
 			}

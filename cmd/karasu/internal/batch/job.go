@@ -22,7 +22,7 @@ import (
 // maxFiles and maxFileBytes bound the files that are read. Settings and programs are far smaller.
 const maxFiles, maxFileBytes = 200, 1 << 20
 
-// maxLookUps bounds the paths of one file that are examined. One with more is a list of inputs.
+// maxLookUps bounds the paths of one file that are followed or shown. One with more is a list of inputs.
 const maxLookUps = 500
 
 // Job is a batch script with the files that it names. It is not safe for concurrent use.

@@ -30,10 +30,6 @@ func (c searchRunCmd) admit(a *cmdutil.App, study *short.Study) error {
 		note("the copies lack %s, such as %s", report.Plural(len(found.Special), "pipe, socket or device", "pipes, sockets or devices"), found.Special[0])
 	}
 	warnOf(a, "these are not copied (--no-copy), so a trial that writes to them changes the real ones", found.Linked)
-	warnOf(a, "the job's files also name these places, which are not protected", found.Mentions)
-	if found.Unread != "" {
-		note("warning: the job names too many files to read them all, so paths in %s and later ones were not checked", report.Clean(found.Unread))
-	}
 	warnOf(a, "these may lead out of the copy", found.Exits)
 	if study.NeedsConsent(found) && !c.Yes && !a.Confirm("A trial can change real files through these. Start the trials?") {
 		return errors.New("no trial was started; if the job writes to one of those paths, change it to a relative one for the study; " +

@@ -147,8 +147,8 @@ func TestASurveyNamesTheFirstUnreadFile(t *testing.T) {
 		must(t, os.WriteFile(name, nil, 0o600))
 		s.Script.Text += "cat " + name + "\n"
 	}
-	if found, err := s.Survey(1, noVariables); err != nil || found.Unread != "part200.txt" {
-		t.Errorf("got %q and %v", found.Unread, err)
+	if found, err := s.Survey(1, noVariables); err != nil || !s.NeedsConsent(found) || !strings.Contains(found.Exits[0], "part200.txt") {
+		t.Errorf("got %q and %v", found.Exits, err)
 	}
 }
 

@@ -22,12 +22,9 @@ type Survey struct {
 	Bytes  float64
 	Copies int
 	// Exits are the lines, arguments and links that may lead out of a copy, and need the user's consent.
-	// Mentions are the lines that name other writable places, probably as inputs.
-	Exits, Mentions []string
+	Exits []string
 	// Special are the entries that a copy lacks, and Linked those that it shares with the real folder.
 	Special, Linked []string
-	// Unread is as in [batch.Job].
-	Unread string
 }
 
 // Survey checks that the job's folder can be copied for some parallel trials.
@@ -49,8 +46,10 @@ func (s *Study) Survey(parallel int, getenv func(string) string) (Survey, error)
 	}
 	found := Survey{
 		Folder: s.folder, Bytes: float64(t.bytes), Copies: parallel + 1,
-		Exits: slices.Concat(exits.Asked, t.exits), Mentions: exits.Warned, Special: t.special, Linked: t.linked,
-		Unread: s.job.Unread,
+		Exits: slices.Concat(exits.Asked, t.exits), Special: t.special, Linked: t.linked,
+	}
+	if s.job.Unread != "" {
+		found.Exits = append(found.Exits, "any path in "+s.job.Unread+" or later files, since the job names too many files to read them all")
 	}
 	if err := s.checkSpace(found); err != nil {
 		return found, s.cannotCopy(err)
