@@ -34,6 +34,8 @@ type Launcher struct {
 	Waits bool
 	// Stoppable is true if a trial can be stopped: by cancelling its Slurm job, or because its job ends with its command.
 	Stoppable bool
+	// OutlivesCommand is true if the job certainly continues when its command is ended.
+	OutlivesCommand bool
 	// Slurm is true for sbatch, srun and salloc. HidesSlurm is true for another command that calls one
 	// of them, and whose time therefore includes the wait in the queue.
 	Slurm, HidesSlurm bool
@@ -73,7 +75,7 @@ func newLauncher(job Job, stoppable *bool) (*Launcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.Waits = certain
+	l.Waits, l.OutlivesCommand = certain, outlivesCommand
 	if stoppable != nil {
 		l.Stoppable = *stoppable
 	}
@@ -123,6 +125,9 @@ func (l *Launcher) CanSelect(machineType string) bool {
 
 // CountsRanks reports whether the command takes its size as a number of ranks or threads.
 func (l *Launcher) CountsRanks() bool { return template(l.Words).has(ranksPlaceholder) }
+
+// NamesTrial reports whether the command has {trial}, with which each trial writes output of its own.
+func (l *Launcher) NamesTrial() bool { return template(l.Words).has(trialPlaceholder) }
 
 // Site returns what [Launcher.At] was given.
 func (l *Launcher) Site() Site { return l.job.Site }

@@ -11,7 +11,7 @@ import (
 )
 
 // submitters hand their job to a service, so it continues when they are killed.
-var submitters = []string{"aws", "az", "databricks", "flink", "gcloud", "kubectl", "qsub", "sky"}
+var submitters = []string{"aws", "az", "databricks", "flink", "gcloud", "kubectl", "qsub", "sbatch", "sky"}
 
 // plainCommand is one of neither Spark nor Slurm. It applies its size itself, and is measured by its
 // time and exit code.

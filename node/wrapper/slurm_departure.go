@@ -53,30 +53,53 @@ func (c *slurmCommand) hasOtherRanksThan(searched *sizing) bool {
 	return now != unknown && now != searched.Ranks
 }
 
-// WithOtherRanksThan returns a Slurm job as production sees it, if it has other ranks or threads on each node or GPU than
-// its search has measured. Otherwise, it returns nil.
-func (l *Launcher) WithOtherRanksThan(searched Searched) *Searched {
+// HasOtherRanksThan reports whether a Slurm job has other ranks or threads on each node or GPU than its search has measured.
+func (l *Launcher) HasOtherRanksThan(searched Searched) bool {
+	c, onSlurm := l.command.(*slurmCommand)
+	return onSlurm && !c.hasNodes() && c.sizingOfOtherRanks(searched.sizing) != nil
+}
+
+// HasOtherUnitThan reports whether a Slurm job asks its search's partition for other resources in each unit, such as more
+// threads for each GPU. Its sizes then have another machine type.
+func (l *Launcher) HasOtherUnitThan(searched Searched) bool {
 	c, onSlurm := l.command.(*slurmCommand)
 	if !onSlurm || c.hasNodes() {
+		return false
+	}
+	now := c.sizingOfOtherMachines(searched.sizing)
+	return now != nil && now.Partition == searched.sizing.Partition
+}
+
+// KeepUnit makes a new sizing count what the job's search has counted, unless the user has chosen otherwise.
+func (s Searched) KeepUnit(want Counting) Counting {
+	if s.IsKnown() && want.Unit == "" && !want.ListsTypes {
+		want.Unit, want.wasInferred = string(s.sizing.Layout.Unit), s.sizing.Inferred
+	}
+	return want
+}
+
+// sizingOfOtherMachines returns the command's own sizing, or nil unless that is known to have another machine type than a search.
+func (c *slurmCommand) sizingOfOtherMachines(searched *sizing) *sizing {
+	if isComparable := searched != nil && searched.Asked != ""; !isComparable {
 		return nil
 	}
-	if now := c.sizingOfOtherRanks(searched.sizing); now != nil {
-		return &Searched{sizing: now}
+	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
+	isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0
+	if !isKnown || now.Asked == searched.Asked || searched.asksForSearchedGPUs(now) {
+		return nil
 	}
-	return nil
+	return now
 }
 
 // followOwnMachines replaces the sizing if the command now asks for another partition, or for other resources in each
 // unit. A partition with the same nodes and no tighter limits keeps the machine type.
 func (c *slurmCommand) followOwnMachines() {
-	searched := c.site.sizing
-	isComparable := searched != nil && searched.Asked != ""
-	if !isComparable || c.inSearch || c.hasNodes() {
+	if c.inSearch || c.hasNodes() {
 		return
 	}
-	now, err := c.newSizing(Counting{Unit: string(searched.Layout.Unit)})
-	isKnown := err == nil && now.Asked != "" && now.Node.VCPUs > 0
-	if !isKnown || now.Asked == searched.Asked || searched.asksForSearchedGPUs(now) {
+	searched := c.site.sizing
+	now := c.sizingOfOtherMachines(searched)
+	if now == nil {
 		return
 	}
 	hasOtherPartition := now.Partition != searched.Partition && searched.Partition != ""

@@ -129,6 +129,15 @@ func (s Searched) IsEdited() bool {
 	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
 }
 
+// SizeAfterEdit returns the size in the present script if that [Searched.IsEdited]. It is nil otherwise, and if the
+// script has no size on the machine type of an answer.
+func (s Searched) SizeAfterEdit(answer *karasuv1.Configuration) *karasuv1.Configuration {
+	if !s.IsEdited() {
+		return nil
+	}
+	return s.sizeOfScript(answer)
+}
+
 // departure returns the size in the present script, if that no longer asks for the machine type or the ranks of an answer. It is nil otherwise.
 func (s Searched) departure(answer *karasuv1.Configuration) *karasuv1.Configuration {
 	if s.sizing == nil || !s.sizing.departed {

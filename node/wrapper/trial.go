@@ -130,7 +130,8 @@ func (t *Trial) order(l Launch) order {
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.ID(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
 	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits, SetsType: template(l.Launcher.Words).hasType()}
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
-	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.ID(), runtimeVariable+"="+t.path(runtimeFile))
+	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.ID(),
+		runtimeVariable+"="+t.path(runtimeFile), abortVariable+"="+t.path(abortFile))
 	if l.StandIn != nil {
 		o.submitting(l.StandIn, l.Launcher.job.Getenv)
 	}

@@ -163,13 +163,13 @@ var againExamples = map[string]func(*career){
 		c.searchAgain("--max-runs 20")
 	},
 	"a stated cost limit covers all versions": func(c *career) {
-		c.search("--max-cost 2")
+		c.search("--max-cost 2 --no-stoppable")
 		c.become(largeWave.times(1, 2))
 		c.line("jobs set md --new-version")
-		if out, errs, _ := c.run(strings.Fields(c.searchLine("--max-cost 2"))...); !strings.Contains(out, "exceed the limit of $2") || c.started() > 6 {
+		if out, errs, _ := c.run(strings.Fields(c.searchLine("--max-cost 2 --no-stoppable"))...); !strings.Contains(out, "exceed the limit of $2") || c.started() > 6 {
 			c.t.Errorf("the limit has allowed %d trials:\n%s%s", c.started(), errs, out)
 		}
-		c.searchAgain("--max-cost 20")
+		c.searchAgain("--max-cost 20 --no-stoppable")
 	},
 	"a rollback needs no trial": func(c *career) {
 		c.studyEach(smallWave)

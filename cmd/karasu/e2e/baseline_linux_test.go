@@ -29,7 +29,7 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 			if hasNoResult := c.target != ""; hasNoResult {
 				user.types(search, "", 1, "before it could measure its baseline")
 			} else {
-				user.types(search, "", 0, "Result: 1xnew", "keep the job's baseline, 1xold", "firm only with --stoppable")
+				user.types(search, "", 0, "Result: 1xnew", "keep the job's baseline, 1xold", "no trial starts after $50.00")
 			}
 			if out := user.types("recommend --job etl", "", 0, "Use 1xold, because"); strings.Contains(out, "result comes first") {
 				t.Errorf("the baseline comes first, but the answer says otherwise:\n%s", out)

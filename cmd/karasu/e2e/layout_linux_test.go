@@ -69,6 +69,63 @@ func TestARunWithAnotherLayoutDoesNotDetachAJobFromItsSearch(t *testing.T) {
 	}
 }
 
+func TestRepeatingASearchMeasuresAnotherLayout(t *testing.T) {
+	t.Parallel()
+	// A job with several threads for each rank scales further.
+	const onNodes = "\necho $((SLURM_CPUS_PER_TASK > 1 ? 300 + 8000 / SLURM_NNODES : 1500 + 4000 / SLURM_NNODES)) >$ELAPSED"
+	const onGPUs = "\necho $((SLURM_CPUS_PER_TASK * SLURM_NTASKS > SLURM_GPUS ? 300 + 8000 / SLURM_GPUS : 1500 + 4000 / SLURM_GPUS)) >$ELAPSED"
+	const hybrid, onGPU = "--nodes=3 --ntasks-per-node=2 --cpus-per-task=4", "--partition=gpu --ntasks=1 --gres=gpu:1 --cpus-per-task=2"
+	const study = studyOfMD + "--nodes 1,2,4 "
+	for name, c := range map[string]struct{ searched, edited, body, first, again, want, production string }{
+		"threads on a node": {hybrid, "--nodes=3 --ntasks-per-node=8", onNodes, study, study, "2xmain", "md on 2xmain"},
+		"without its flags": {hybrid, "--nodes=3 --ntasks-per-node=8", onNodes, study, resumeMD, "2xmain", "md on 2xmain"},
+		"threads of a GPU":  {onGPU, "--partition=gpu --ntasks=1 --gres=gpu:1 --cpus-per-task=1", onGPUs, study + "--unit gpu", resumeMD, "2xgpu-1cpu-1gpu", "xgpu-1cpu-1gpu"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH "+c.searched+c.body)
+			w.types(c.first+submitMD, "", 0, "Result: 4x")
+			w.editScript(c.searched, c.edited)
+			w.types(c.again+submitMD, "", 0, "so it is measured again", "Result: "+c.want)
+			w.submitted()
+			if out := w.line(c.again + submitMD); strings.Join(w.submitted(), "") != "" {
+				t.Errorf("a further repeat has made trials:\n%s", out)
+			}
+			if out := w.types(productionOfMD, "", 0, c.production); strings.Contains(out, "other resources") {
+				t.Errorf("production does not follow the new search:\n%s", out)
+			}
+		})
+	}
+}
+
+func TestAnotherLayoutRenewsNoStatedLimit(t *testing.T) {
+	t.Parallel()
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --nodes=1 --ntasks-per-node=8\necho 3600 >$ELAPSED")
+	const search = studyOfMD + "--nodes 1 --max-core-hours 8" + submitMD
+	w.types(search, "", 0, "8 core hours in 1 trial")
+	w.editScript("--ntasks-per-node=8", "--ntasks-per-node=2 --cpus-per-task=4")
+	w.types(search, "", 1, "it reached --max-core-hours")
+}
+
+func TestAdoptingAResultIsNoOtherLayout(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ request, adopted, flags, size string }{
+		"tasks": {"--ntasks=8", "--ntasks=4", "--unit task", "SLURM_NTASKS"},
+		"nodes": {"--nodes=8 --ntasks=64", "--nodes=4 --ntasks=32", "--unit node", "SLURM_NNODES"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH "+c.request+"\necho $((400 + 3200 / "+c.size+")) >$ELAPSED")
+			search := studyOfMD + "--nodes 1,2,4,8 " + c.flags + submitMD
+			w.types(search, "", 0, "Result: 4x")
+			w.editScript(c.request, c.adopted)
+			if out := w.types(search, "", 0, "Result: 4x", "earlier runs, so they still count"); strings.Contains(out, "other ranks") {
+				t.Errorf("the search has begun again:\n%s", out)
+			}
+		})
+	}
+}
+
 func TestASearchOverPartsCountsTasksAndNoticesFixedThreads(t *testing.T) {
 	t.Parallel()
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), "#SBATCH --nodes=2 --ntasks-per-node=8\nexport OMP_NUM_THREADS=1\necho $((300 + 8000 / SLURM_NTASKS)) >$ELAPSED")

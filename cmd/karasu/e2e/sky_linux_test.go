@@ -30,9 +30,15 @@ func newSkyUser(t *testing.T, settings map[string]string) skyUser {
 // begin starts Karasu with the words of a line, followed by the script.
 func (u skyUser) begin(line string) *background {
 	u.t.Helper()
-	standIn, _ := filepath.Abs("testdata/sky")
 	script := []string{"--", manualRoot + "/scripts/examples/launch-sky", "aws/us-east-1", "{machine_type}", "{nodes}", "train.yaml"}
-	b := &background{u.t, exec.Command(u.program, append(strings.Fields(line), script...)...), new(safeBuffer)}
+	return u.start(append(strings.Fields(line), script...))
+}
+
+// start starts Karasu with some arguments.
+func (u skyUser) start(arguments []string) *background {
+	u.t.Helper()
+	standIn, _ := filepath.Abs("testdata/sky")
+	b := &background{u.t, exec.Command(u.program, arguments...), new(safeBuffer)}
 	b.cmd.Env = append(os.Environ(), "KARASU_HOME="+u.home, "SKY="+u.dir, "PATH="+standIn+":"+os.Getenv("PATH"))
 	b.cmd.Stdout, b.cmd.Stderr, b.cmd.WaitDelay = b.output, b.output, time.Second // a supervisor may keep the streams
 	if err := b.cmd.Start(); err != nil {
@@ -87,6 +93,10 @@ func TestLauncherGivesItsMachinesBack(t *testing.T) {
 		u := newSkyUser(t, map[string]string{"endless": "*"})
 		search := u.search("--objective runtime --target 5s --max-runs 1")
 		u.hasRented(0, search.ends(1, "1 stopped"))
+	})
+	t.Run("failed teardown", func(t *testing.T) {
+		u := newSkyUser(t, map[string]string{"unreachable": ""})
+		u.hasRented(1, u.search("--min-runs 2").ends(1, "has ended the search", "repeat: sky down karasu-"))
 	})
 	t.Run("killed search", func(t *testing.T) {
 		u := newSkyUser(t, map[string]string{"endless": "*"})

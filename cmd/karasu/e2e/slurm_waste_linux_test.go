@@ -37,8 +37,9 @@ func TestSlurmProductionScripts(t *testing.T) {
 			u.t.Errorf("want %s:\n%s", want, out)
 		}
 	})
-	c.user("chain", func(t *testing.T, u *slurmUser) {
-		u.script(statesRuntime("SLURM_NNODES"), "sleep 1; sbatch --hold --job-name=next md.sh")
+	slurmLeavesJobsWhole(c)
+	c.user("follow-up", func(t *testing.T, u *slurmUser) {
+		u.script(statesRuntime("SLURM_NNODES"), "sleep 1; sbatch --hold --job-name=next --wrap=true")
 		out := u.search(allAtOnce).ends(0, "came from the nodes of the trial", "submitted 3 Slurm jobs")
 		_, line, _ := strings.Cut(out, "\n  scancel ")
 		line, _, _ = strings.Cut(line, "\n")

@@ -31,9 +31,6 @@ func (c RecommendCmd) searched(a *cmdutil.App, r *karasuv1.RecommendResponse) (w
 		}
 	}
 	searched = a.Spool().WithPresentScript(a.Ctx, searched, c.Job, a.Getenv).After(tuning)
-	if searched.IsEdited() {
-		a.Note("%s", wrapper.EditedWarning)
-	}
 	if isStudy := r.GetScaling() != nil; !isStudy && searched.HasOtherBill() {
 		a.Note("warning: the script's memory has changed since its search, so another size may now be billed less; repeat karasu search run to find it")
 	}
@@ -69,6 +66,15 @@ func (c RecommendCmd) handed(a *cmdutil.App, searched wrapper.Searched, r *karas
 // handOver replaces the answer for a job that was searched by what production may get of it.
 func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) (isReplaced bool) {
 	answer, handed := c.handed(a, searched, r)
+	// karasu run keeps the result of an edited script on probation. Nobody watches a job that is submitted with a format.
+	if own := searched.SizeAfterEdit(answer); own != nil && handed.Objection == "" {
+		a.Note("the script has changed since its search, so this is the size in its script; to measure it again, repeat karasu search run")
+		r.Predictions, r.Analysis = []*karasuv1.Prediction{{Configuration: own}}, nil
+		return true
+	}
+	if searched.IsEdited() {
+		a.Note("%s", wrapper.EditedWarning)
+	}
 	if handed.Objection != "" {
 		kept := "the size in its script"
 		if handed.IsBaseline {
@@ -104,8 +110,15 @@ func (c RecommendCmd) noteOtherSize(a *cmdutil.App, r *karasuv1.RecommendRespons
 	}
 	answer, handed := c.handed(a, searched, r)
 	isOther := answer != nil && !proto.Equal(handed.Size, answer)
+	if searched.IsEdited() {
+		a.Note("%s", wrapper.EditedWarning)
+	}
 	if isOther {
-		a.Note("recommend --format and the next karasu run use %s instead of %s, because %s",
+		users := "recommend --format and the next karasu run use"
+		if searched.SizeAfterEdit(answer) != nil && handed.Objection == "" {
+			users = "the next karasu run uses"
+		}
+		a.Note("%s %s instead of %s, because %s", users,
 			report.Configuration(handed.Size), report.Configuration(answer), cmp.Or(report.Clean(handed.Objection), "that does not suit the job's request"))
 	}
 	if isOther || !searched.IsKnown() {

@@ -37,11 +37,11 @@ type searchRunCmd struct {
 	MaxRuns      *int                `help:"Maximum number of trials, including those before a resume. Default: 10 for each version of the job, multiplied by --repeats." placeholder:"N"`
 	MinRuns      int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
 	Repeats      int                 `help:"Run each size that decides the result this many times, even if the search has ended. Default: 1." placeholder:"N" default:"1"`
-	MaxCost      cmdutil.USD         `help:"Limit on the cost of all trials in USD, which is firm only with --stoppable. Default: 50 for each version of the job." placeholder:"USD"`
+	MaxCost      cmdutil.USD         `help:"Limit on the cost of all trials in USD. A script also needs --stoppable or --no-stoppable. Default: no trial starts after 50 for each version of the job." placeholder:"USD"`
 	MaxCoreHours *float64            `help:"The same limit in core hours, for machines without prices. Default: no limit." placeholder:"HOURS"`
 	Parallel     int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
 	Exclude      []string            `help:"Machine types on which no trial is started, such as busy ones, named as in --machine-types." placeholder:"NAMES"`
-	Stoppable    *bool               `help:"Stop a trial that cannot win. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
+	Stoppable    *bool               `help:"Stop a trial that cannot win or reaches the cost limit. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
 	Detached     *bool               `help:"With --no-detached, trust the command's time and exit code, however soon it returns." negatable:""`
 	Baseline     *cmdutil.ConfigFlag `help:"The job's present size, which the result must beat. Default: that of spark-submit or the Slurm job, or else of the job's first run before the search." placeholder:"CONFIG"`
 	Unit         string              `help:"What the sizes of a Slurm job count: ${enum}. Default: inferred from its options; with --nodes, nodes." enum:"auto,node,task,core,gpu" default:"auto" placeholder:"UNIT"`
@@ -59,8 +59,8 @@ type searchRunCmd struct {
 	short shortTrials
 	// logbook has what the daemon keeps of the job's trials.
 	logbook *wrapper.Logbook
-	// otherLayout is the job as it is now, if the search's earlier trials had other ranks or threads.
-	otherLayout *wrapper.Searched
+	// hasOtherLayout is true if the search's earlier trials had other ranks or threads. Restart is then set too.
+	hasOtherLayout bool
 }
 
 // Help implements kong's interface for examples.
@@ -69,7 +69,8 @@ func (searchRunCmd) Help() string {
 trial is not expected to pay off or a limit is reached. The job must be safe to repeat.
 spark-submit gets executor options, and sbatch, srun and salloc get a number of nodes, tasks,
 cores or GPUs. Any other command must apply {nodes}, {ranks} or {machine_type} in its
-arguments, and wait for its job. The same command resumes an interrupted search.
+arguments, and wait for its job. The same command resumes an interrupted search. If the last
+trial does not complete, a closing run on the result writes the job's output again.
 
 Examples:
 
@@ -88,9 +89,9 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if err := c.check(); err != nil {
 		return err
 	}
-	launcher, err := wrapper.NewLauncher(c.Command, c.Detached, c.Stoppable, a.Getenv)
+	launcher, err := c.newLauncher(a)
 	if err != nil {
-		return cmdutil.Usagef("%w", err)
+		return err
 	}
 	home, err := a.LocateHome()
 	if err != nil {
@@ -119,9 +120,10 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 	if launcher, err = c.locate(a, launcher); err != nil {
 		return err
 	}
-	if c.otherLayout, err = c.warnOfOtherRanks(a, launcher); err != nil {
+	if c.hasOtherLayout, err = c.findOtherLayout(a, launcher); err != nil {
 		return err
 	}
+	c.Restart = c.Restart || c.hasOtherLayout
 	if launcher, err = c.count(a, launcher); err != nil {
 		return err
 	}
@@ -153,9 +155,6 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		a.Note("warning: %s", c.describeChange(changed))
 	}
 	result, err := runner.Run(a.Ctx)
-	if lacksConclusion := err != nil || result.Signal != nil; len(result.Killed) > 0 && (lacksConclusion || c.JSON) {
-		a.Note("warning: %s", describeKilled(result.Killed))
-	}
 	hasReachedLimit := result.Spent.Trials >= c.maxRuns()
 	if hasReachedLimit && result.HasUncheckedChange() && !isRestarting {
 		a.Note("warning: the limit of %s leaves none to measure the changed command; raise --max-runs, or use --restart", report.Counted(c.maxRuns(), "trial"))
@@ -165,6 +164,10 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		result.Changed = nil
 	} else if unsaved := c.saveSizes(a, &result); result.Signal == nil { // a logout may have ended the daemon too
 		err = cmp.Or(err, unsaved)
+	}
+	unclosed := c.leaveJobWhole(a, runner, &result, err)
+	if lacksConclusion := err != nil || result.Signal != nil; len(result.Killed) > 0 && (lacksConclusion || c.JSON) {
+		a.Note("warning: %s", describeKilled(result.Killed))
 	}
 	if errors.As(err, new(*cmdutil.UnreachableError)) {
 		a.Note("the results so far are saved; %s to resume the search", c.repeatAdvice())
@@ -176,7 +179,7 @@ func (c searchRunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		a.Note("interrupted after %s; %s to resume the search", report.Counted(result.Spent.Trials, "trial"), c.repeatAdvice())
 		a.Parser.Exit(exitSignal + int(signal))
 	}
-	return c.conclude(a, result.Launcher, result)
+	return cmp.Or(c.conclude(a, result.Launcher, result), unclosed)
 }
 
 func (c searchRunCmd) check() error {
@@ -213,7 +216,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 	if c.MaxCoreHours != nil && trials.Priced(state) {
 		return nil, cmdutil.Usagef("--max-core-hours is for machines without prices; limit this search with --max-cost")
 	}
-	if err := c.checkExcluded(a, state.GetSettings()); err != nil {
+	if err := cmp.Or(c.checkParallel(launcher, state.GetSettings()), c.checkExcluded(a, state.GetSettings())); err != nil {
 		return nil, err
 	}
 	client, err := a.Client()
@@ -234,7 +237,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
 		Limits: trials.Limits{
 			Runs: c.maxRuns(), HasDefaultRuns: c.MaxRuns == nil, MinRuns: c.MinRuns, Repeats: c.Repeats, Parallel: c.Parallel,
-			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), IsCostPerVersion: c.MaxCost == 0 && c.MaxCoreHours == nil,
+			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), IsCostPerVersion: c.statedLimit() == "", StopsAtCost: c.stopsAtCost(launcher),
 		},
 		Note: oneLineNotes(a), CountsCoreHours: c.asked.GetObjective() == "core-hours",
 		IsBrief: progress.isBrief, Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),

@@ -17,7 +17,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 	if !isBrief {
 		c.noteAim(a, state, runner)
 	} else if hasTrialsLeft {
-		a.Note("%s", c.openingLine(spent))
+		a.Note("%s", c.openingLine(launcher, spent))
 	}
 	if launcher.Slurm {
 		c.noteUnit(a, launcher, state)
@@ -30,7 +30,7 @@ func (c searchRunCmd) introduce(a *cmdutil.App, launcher *wrapper.Launcher, stat
 		return
 	}
 	if !isBrief {
-		c.noteLimits(a, spent)
+		c.noteLimits(a, launcher, spent)
 	}
 	c.warnOfCost(a, launcher, runner)
 }
@@ -43,13 +43,25 @@ func (c searchRunCmd) noteAim(a *cmdutil.App, state *karasuv1.SearchState, runne
 	}
 }
 
-func (c searchRunCmd) noteLimits(a *cmdutil.App, spent trials.Spending) {
-	money := "no cost limit applies without prices or --max-core-hours"
+// costLimit returns the limit on the cost of all trials, or "". It is firm if the user has stated it and a trial is ended there.
+func (c searchRunCmd) costLimit(launcher *wrapper.Launcher, spent trials.Spending) (amount, flag string, isFirm bool) {
+	isFirm = c.statedLimit() != "" && (launcher.Stoppable || c.stopsAtCost(launcher))
 	switch {
 	case spent.Priced:
-		money = "the limit for all trials is " + report.Dollars(c.maxCostUSD()) + " (--max-cost)"
+		return report.Dollars(c.maxCostUSD()), "--max-cost", isFirm
 	case c.MaxCoreHours != nil:
-		money = "the limit for all trials is " + report.InCoreHours.Amount(c.maxCoreHours()) + " (--max-core-hours)"
+		return report.InCoreHours.Amount(c.maxCoreHours()), "--max-core-hours", isFirm
+	}
+	return "", "", false
+}
+
+func (c searchRunCmd) noteLimits(a *cmdutil.App, launcher *wrapper.Launcher, spent trials.Spending) {
+	money := "no cost limit applies without prices or --max-core-hours"
+	switch amount, flag, isFirm := c.costLimit(launcher, spent); {
+	case isFirm:
+		money = "the limit for all trials is " + amount + " (" + flag + ")"
+	case amount != "":
+		money = "no trial starts after " + amount + " (" + flag + ")"
 	}
 	a.Note("the command will run up to %s (--max-runs), so its job must be safe to repeat; %s", report.Counted(c.maxRuns()-spent.Trials, "time"), money)
 }
@@ -62,13 +74,6 @@ func (c searchRunCmd) warnOfCost(a *cmdutil.App, launcher *wrapper.Launcher, run
 	if launcher.HidesSlurm && !launcher.Trusted() {
 		a.Note("warning: Karasu cannot follow this Slurm job, so a trial's time includes its wait in the queue and is in doubt, " +
 			"unless the job writes its runtime to $KARASU_RUNTIME_FILE")
-	}
-	switch limitsCost := runner.Spent().Priced || c.MaxCoreHours != nil; {
-	case launcher.Stoppable:
-	case limitsCost:
-		a.Note("every trial runs to its end and can exceed that limit, which is firm only with --stoppable")
-	case !launcher.Slurm && !c.isBrief(a):
-		a.Note("every trial runs to its end, even past a limit, because ending the command may not end its job (see --stoppable)")
 	}
 }
 

@@ -160,7 +160,7 @@ func (c searchRunCmd) commandLine(flags []string) string {
 
 // repeatAdvice says how to continue the search. With --restart, the same command would discard its trials.
 func (c searchRunCmd) repeatAdvice() string {
-	if c.Restart {
+	if c.Restart && !c.hasOtherLayout {
 		return "omit --restart and repeat the command"
 	}
 	return "repeat the command"

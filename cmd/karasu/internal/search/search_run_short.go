@@ -91,7 +91,7 @@ func (c searchRunCmd) admitIfReopened(a *cmdutil.App, state *karasuv1.SearchStat
 
 // checkOrdinary keeps whole runs from being stored beside times per step.
 func (c searchRunCmd) checkOrdinary(a *cmdutil.App, launcher *wrapper.Launcher) error {
-	if err := c.checkWholeTrials(launcher); err != nil {
+	if err := cmp.Or(c.checkWholeTrials(launcher), c.checkNotChain(a, launcher)); err != nil {
 		return err
 	}
 	if c.Restart || !launcher.Slurm {
@@ -102,6 +102,20 @@ func (c searchRunCmd) checkOrdinary(a *cmdutil.App, launcher *wrapper.Launcher) 
 		return err
 	}
 	return cmdutil.Usagef("the job's earlier trials were short; add --trial-time, or to replace them by whole runs: %s", c.restartLine())
+}
+
+// checkNotChain keeps whole trials from starting the next part of a production run in the real folder.
+func (c searchRunCmd) checkNotChain(a *cmdutil.App, launcher *wrapper.Launcher) error {
+	job, _ := readJob(a, launcher)
+	if job == nil {
+		return nil
+	}
+	line := job.Resubmission()
+	if line == "" {
+		return nil
+	}
+	return cmdutil.Usagef("the script submits itself (%s), so each trial would start a chain of real jobs; "+
+		"remove that line for the search, or use short trials, which submit nothing: %s", report.Clean(line), c.commandLine(append(c.flags(), shortTrialFlags(launcher)...)))
 }
 
 // confirmWholeTrials keeps a forgotten flag from running a production script on its real files.
@@ -168,10 +182,14 @@ func (c searchRunCmd) rereadTrials(a *cmdutil.App, journal *wrapper.Journal, lau
 
 // suggestShortTrials prints the command for a job that always reaches its time limit.
 func (c searchRunCmd) suggestShortTrials(w *bytes.Buffer, r trials.Result) {
+	fmt.Fprintf(w, "To measure the beginning of each size, in copies of this folder:\n  %s\n", c.restartLine(shortTrialFlags(r.Launcher)...))
+}
+
+// shortTrialFlags returns those of trials that fit the job's time limit.
+func shortTrialFlags(launcher *wrapper.Launcher) []string {
 	const usualSeconds = 15 * 60
-	seconds := min(usualSeconds, cmp.Or(r.Launcher.TimeLimitSeconds(), usualSeconds))
-	flags := []string{"--trial-time", fmt.Sprintf("%.0fm", seconds/60)}
-	fmt.Fprintf(w, "To measure the beginning of each size, in copies of this folder:\n  %s\n", c.restartLine(flags...))
+	seconds := min(usualSeconds, cmp.Or(launcher.TimeLimitSeconds(), usualSeconds))
+	return []string{"--trial-time", fmt.Sprintf("%.0fm", seconds/60)}
 }
 
 // label gives a workload the dataset of the command's runs.

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
 )
 
 // In a terminal, a search prints each fact once: an opening line, a line as each trial starts, and at the end one
@@ -22,17 +23,17 @@ func (c searchRunCmd) isBrief(a *cmdutil.App) bool {
 }
 
 // openingLine states the limits of a search that has trials left.
-func (c searchRunCmd) openingLine(spent trials.Spending) string {
+func (c searchRunCmd) openingLine(launcher *wrapper.Launcher, spent trials.Spending) string {
 	noun := "trial"
 	if spent.Trials > 0 {
 		noun = "more trial"
 	}
 	limits := report.Counted(c.maxRuns()-spent.Trials, noun)
-	switch {
-	case spent.Priced:
-		limits += " and " + report.Dollars(c.maxCostUSD()) + " in all"
-	case c.MaxCoreHours != nil:
-		limits += " and " + report.InCoreHours.Amount(c.maxCoreHours()) + " in all"
+	switch amount, _, isFirm := c.costLimit(launcher, spent); {
+	case isFirm:
+		limits += " and " + amount + " in all"
+	case amount != "":
+		limits += ", and none after " + amount
 	}
 	return fmt.Sprintf("search %s: up to %s, so the job must be safe to repeat", report.Clean(c.Job), limits)
 }

@@ -53,6 +53,9 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 			return searched, nil
 		}
 	}
+	if searched, _ := c.logbook.Searched(); c.hasOtherLayout { // it has been read before
+		want = searched.KeepUnit(want)
+	}
 	if job, _ := readJob(a, launcher); job != nil {
 		want.HasGPUsOfOneNode = job.HasGPUsOfOneNode()
 	}
@@ -63,24 +66,6 @@ func (c searchRunCmd) count(a *cmdutil.App, launcher *wrapper.Launcher) (*wrappe
 		c.asked.MachineTypes = compared // they name the job's unit on each of the listed nodes
 	}
 	return newjob.WithNodeType(a, launcher)
-}
-
-// warnOfOtherRanks returns the job as production sees it, if earlier trials of its search had another layout. Otherwise, it returns nil.
-func (c searchRunCmd) warnOfOtherRanks(a *cmdutil.App, launcher *wrapper.Launcher) (*wrapper.Searched, error) {
-	if c.Restart || !launcher.Slurm {
-		return nil, nil
-	}
-	searched, _ := c.logbook.Searched() // an error recurs if the sizing is needed
-	edited := launcher.WithOtherRanksThan(searched)
-	if edited == nil {
-		return nil, nil
-	}
-	existing, err := c.existingSearch(a)
-	if usesEarlierTrials := existing != nil && !isUntried(existing) && !report.IsRemeasuring(existing); err != nil || !usesEarlierTrials {
-		return nil, err
-	}
-	a.Note("warning: the job has other ranks or threads than its search has measured, so production keeps the script's size; add --restart to measure it as it is now, or give each layout its own --job")
-	return edited, nil
 }
 
 func hasOwnType(machineTypes []string, launcher *wrapper.Launcher) bool {

@@ -19,7 +19,7 @@ func (r *Runner) submittedJobs() (ids []string) {
 	return ids
 }
 
-// noteSubmitted names the jobs that a trial has submitted, such as the next part of a production run.
+// noteSubmitted names the jobs that a trial has submitted, such as a step that follows it.
 func (r *Runner) noteSubmitted(t *trial) {
 	if t.ending.Slurm == nil {
 		return
@@ -35,7 +35,6 @@ func (r *Runner) noteSubmitted(t *trial) {
 		return
 	}
 	t.Submitted = append(t.Submitted, added...)
-	r.Note("warning: %s came from the nodes of the trial on %s, and further trials may submit more, unless --trial-time blocks that; "+
-		"if the script continues a chain, press Ctrl-C and run: scancel %s",
+	r.Note("warning: %s came from the nodes of the trial on %s, and further trials may submit more, unless --trial-time blocks that: %s",
 		report.Counted(len(added), "Slurm job"), t.Configuration, strings.Join(added, " "))
 }

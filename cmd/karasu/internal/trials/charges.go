@@ -3,6 +3,7 @@ package trials
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -44,6 +45,40 @@ func SpentBy(state *karasuv1.SearchState) Spending {
 
 // Spent returns what the trials that have ended have used.
 func (r *Runner) Spent() Spending { return SpentBy(r.state) }
+
+// costLimit returns the end that is named after the flag for the search's cost.
+func (r *Runner) costLimit() End {
+	if Priced(r.state) {
+		return CostLimit
+	}
+	return CoreHourLimit
+}
+
+// costLeft returns what that limit leaves after the trials that have ended, in the unit of [Spending]. It may be +Inf.
+func (r *Runner) costLeft() float64 {
+	limit := cmp.Or(r.Limits.CoreHours, math.Inf(1))
+	if Priced(r.state) {
+		limit = r.Limits.USD
+	}
+	return limit - r.Spent().Cost
+}
+
+// secondsLeft returns the time after which a run that has no other beside it reaches the limit; 0 is never.
+func (r *Runner) secondsLeft(e estimate) float64 {
+	left := r.costLeft()
+	if e.CostPerSecond == 0 || math.IsInf(left, 1) {
+		return 0
+	}
+	return max(left/e.CostPerSecond, model.MinRuntime.Seconds())
+}
+
+// stopAfter returns the time after which a trial is ended, given the one that the daemon has assigned.
+func (r *Runner) stopAfter(t *trial, assignedSeconds float64) float64 {
+	if r.Limits.StopsAtCost {
+		return r.secondsLeft(t.Estimate)
+	}
+	return assignedSeconds
+}
 
 // InUnit returns the cost of some time on a size in the search's unit, given that in the unit of [Spending].
 func (r Result) InUnit(size *karasuv1.Configuration, seconds, cost float64) float64 {

@@ -15,6 +15,8 @@ package trials
 //  8. The daemon stores the run, which ends its claim and wakes the publisher.
 //  9. The command adds the trial's cost to the logbook with SaveTrial, and deletes the folder (logbook.go).
 //
+// If the trial that ended last did not complete, a closing run follows (closing.go).
+//
 // Only the command can read the job's script and ask Slurm. It therefore defines the unit of the sizes and the
 // settings of short trials, which the daemon stores as JSON without interpreting them. For the same reason, the
 // command finds the signs that a study should stop early.

@@ -44,7 +44,9 @@ func (r *Runner) load(ctx context.Context) error {
 		r.applySpeed(t)
 		t.applyCrash()
 	}
-	r.trials = append(r.trials, inFlight...)
+	all := slices.Concat(r.trials, inFlight)
+	r.closings = slices.DeleteFunc(slices.Clone(all), func(t *trial) bool { return !t.IsClosing })
+	r.trials = slices.DeleteFunc(all, func(t *trial) bool { return t.IsClosing })
 	// The first review must not reopen the sizes that are still unavailable.
 	r.review = &karasuv1.ReviewTrialsResponse{Listed: res.GetLogbook().GetTerms().GetUnavailable()}
 	return nil
@@ -91,6 +93,18 @@ func settledIn(logbook *karasuv1.Logbook, inJournal []*trial) (all []*trial, _ e
 // CarryOver copies the settled trials of a search into its journal. The daemon forgets them when the search is
 // replaced, and the next runner adds them to the new one.
 func CarryOver(ctx context.Context, logbook *wrapper.Logbook, journal *wrapper.Journal) error {
+	return carry(ctx, logbook, journal, func(n notes) notes { return n })
+}
+
+// CarryCosts is [CarryOver] for trials of which only the cost is to count in the new search.
+func CarryCosts(ctx context.Context, logbook *wrapper.Logbook, journal *wrapper.Journal) error {
+	return carry(ctx, logbook, journal, func(n notes) notes {
+		n.Uncounted, n.Outcome = true, 0
+		return n
+	})
+}
+
+func carry(ctx context.Context, logbook *wrapper.Logbook, journal *wrapper.Journal, convert func(notes) notes) error {
 	inJournal, err := readJournal(journal)
 	if err != nil {
 		return err
@@ -104,7 +118,7 @@ func CarryOver(ctx context.Context, logbook *wrapper.Logbook, journal *wrapper.J
 		return err
 	}
 	for _, t := range carried {
-		if _, err := journal.Add(t.notes); err != nil {
+		if _, err := journal.Add(convert(t.notes)); err != nil {
 			return err
 		}
 	}

@@ -19,13 +19,10 @@ const maxRefusals, maxDisruptions = 3, 3
 // settle records the result of a trial that has ended, and releases its claim. After an error
 // of the daemon, the trial stays in the journal as it is, for the next command.
 func (r *Runner) settle(ctx context.Context, t *trial) error {
-	if t.unreadable != nil {
-		return t.unreadable
+	if err := r.checkEnded(t); err != nil {
+		return err
 	}
-	if id := t.UnfollowedJob(t.ending); id != "" {
-		return fmt.Errorf("the search lost track of Slurm job %s (%s); %s to reattach to it, or end it with: scancel %[1]s",
-			id, cmp.Or(t.ending.Note, "its supervisor was killed"), r.Repeat)
-	}
+	r.fail(t.abortError())
 	if err := r.refresh(ctx); err != nil {
 		return err
 	}
@@ -61,6 +58,27 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		}
 		return r.excuse(t, kind, why+seeOutput(t))
 	}
+}
+
+// checkEnded returns an error if a trial has no supervisor, but its ending is unknown.
+func (r *Runner) checkEnded(t *trial) error {
+	if t.unreadable != nil {
+		return t.unreadable
+	}
+	if id := t.UnfollowedJob(t.ending); id != "" {
+		return fmt.Errorf("the search lost track of Slurm job %s (%s); %s to reattach to it, or end it with: scancel %[1]s",
+			id, cmp.Or(t.ending.Note, "its supervisor was killed"), r.Repeat)
+	}
+	return nil
+}
+
+// abortError returns nil unless the trial's command has asked that no further trial starts.
+func (t *trial) abortError() error {
+	reason := t.AbortReason()
+	if reason == "" {
+		return nil
+	}
+	return fmt.Errorf("the command on %s has ended the search: %s", t.Configuration, report.Clean(reason))
 }
 
 // readTermination takes SIGTERM for a time limit if a size has ended with it twice, and from then on.

@@ -101,7 +101,7 @@ func (r *Runner) noteExclusions() {
 }
 
 func (r *Runner) killedSizes() (sizes []string) {
-	for _, t := range r.trials {
+	for _, t := range slices.Concat(r.trials, r.closings) {
 		if size := t.Configuration.String(); t.ending.Killed && !slices.Contains(sizes, size) {
 			sizes = append(sizes, size)
 		}

@@ -92,7 +92,7 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 	}
 	launch := r.Launch
 	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
-	launch.StopAfterSeconds = assigned.GetStopAfterSeconds()
+	launch.StopAfterSeconds = r.stopAfter(t, assigned.GetStopAfterSeconds())
 	if remark := assigned.GetRemark(); remark != "" {
 		r.Note("%s", remark)
 	}

@@ -28,6 +28,8 @@ type Limits struct {
 	CoreHours float64
 	// IsCostPerVersion is true if the user has stated neither.
 	IsCostPerVersion bool
+	// StopsAtCost is true if a trial is ended at that limit, although its launcher is not stoppable. Only one may run at a time.
+	StopsAtCost bool
 	// Repeats is the number of runs that each deciding size gets.
 	Repeats int
 }
@@ -90,7 +92,7 @@ func (r *Runner) refresh(ctx context.Context) error {
 	}
 	for _, t := range r.running {
 		if seconds, isClaimed := r.review.GetStopAfterSeconds()[t.id()]; isClaimed {
-			t.StopAfter(seconds)
+			t.StopAfter(r.stopAfter(t, seconds))
 		}
 	}
 	return nil

@@ -125,6 +125,10 @@ type Result struct {
 	Killed []string
 	// HarmlessLines are the hashes of the errors that every size has printed.
 	HarmlessLines []string
+	// ClosedOn is the size of the closing run that [Runner.Close] has made, or "".
+	ClosedOn string
+	// IsOutputIncomplete is true if the job's output is still that of a run which did not complete.
+	IsOutputIncomplete bool
 }
 
 // Runner runs the trials of one search. It is not safe for concurrent use.
@@ -141,6 +145,8 @@ type Runner struct {
 	trials, running []*trial
 	ended           chan *trial
 	signals         <-chan os.Signal
+	// closings are the search's closing runs, which are not among its trials.
+	closings []*trial
 
 	// measured is nil until the search has a trial's run.
 	measured *Measured
@@ -204,8 +210,19 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 	r.noteExclusions()
 	r.noteWholeMachines()
 	r.fail(r.awaitOtherCommands(ctx))
+	r.fail(r.resumeClosing(ctx))
 	r.resume(ctx)
 	end := r.fill(ctx)
+	r.awaitAll(func(t *trial) {
+		r.fail(r.settle(ctx, t))
+		r.retryCrowded()
+		end = r.repeatCrashes(ctx, r.fill(ctx))
+	})
+	return r.finish(ctx, end)
+}
+
+// awaitAll forwards signals until no trial is running. It passes each that ends to a function, which may start others.
+func (r *Runner) awaitAll(ended func(*trial)) {
 	progress := time.NewTicker(progressInterval)
 	defer progress.Stop()
 	for len(r.running) > 0 {
@@ -217,15 +234,12 @@ func (r *Runner) Run(ctx context.Context) (Result, error) {
 			if !slices.Contains(r.running, t) { // it was left with Slurm
 				continue
 			}
-			r.running = without(r.running, t)
-			r.fail(r.settle(ctx, t))
-			r.retryCrowded()
-			end = r.repeatCrashes(ctx, r.fill(ctx))
+			r.running, t.SeenEnded = without(r.running, t), time.Now()
+			ended(t)
 		case s := <-r.signals:
 			r.forward(s)
 		}
 	}
-	return r.finish(ctx, end)
 }
 
 // finish tells the daemon that no further trial starts, and returns the result.
@@ -241,9 +255,9 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
 	result.Unit, result.Rates = r.Unit(), r.rates()
-	result.Lacking, result.Killed = r.lackingTypes(), r.killedSizes()
-	if result.End == CostLimit && !result.Spent.Priced {
-		result.End = CoreHourLimit
+	result.Lacking, result.Killed, result.IsOutputIncomplete = r.lackingTypes(), r.killedSizes(), r.owesClosingRun()
+	if result.End == CostLimit {
+		result.End = r.costLimit()
 	}
 	if r.signal != nil {
 		result.End, end = Interrupted, noEnd
@@ -268,6 +282,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 // resume takes over the trials of an earlier command. Those that have ended are settled first,
 // because their runs decide the next trial.
 func (r *Runner) resume(ctx context.Context) {
+	now := time.Now()
 	for _, t := range slices.Clone(r.trials) {
 		switch {
 		case t.Phase == settled:
@@ -277,6 +292,7 @@ func (r *Runner) resume(ctx context.Context) {
 			r.await(t)
 		default:
 			t.ending, t.unreadable = t.wait()
+			t.SeenEnded = now
 			r.fail(r.takeOver(ctx, t))
 		}
 	}

@@ -1,0 +1,213 @@
+package trials
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/wrapper"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// A job that is safe to repeat is not safe to abandon: a trial that is stopped or fails may have emptied the job's real
+// output. If such a trial has ended last, a closing run writes that output again.
+//
+// A closing run is paid for, but it is no measurement. It may find the checkpoint of the trial before it, and a
+// further run would reopen a search that has ended. It therefore has no claim, and the daemon gets only its cost.
+
+// ErrIncompleteOutput means that the job's output may have been damaged by a trial, and has not been written again.
+var ErrIncompleteOutput = errors.New("the job's output may be incomplete")
+
+// owesClosingRun reports whether the job's output is that of a run which did not complete.
+func (r *Runner) owesClosingRun() bool {
+	if hasOwnOutput := r.Short != nil || r.Launch.Launcher.NamesTrial(); hasOwnOutput {
+		return false
+	}
+	ran := slices.DeleteFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool { return t.SeenEnded.IsZero() || r.neverRan(t) })
+	if len(ran) == 0 {
+		return false
+	}
+	last := slices.MaxFunc(ran, func(a, b *trial) int { return a.SeenEnded.Compare(b.SeenEnded) }).SeenEnded
+	// Of the trials that ended while no command was watching, any may have been the last.
+	endedLastInVain := func(t *trial) bool { return t.SeenEnded.Equal(last) && !t.hasCompleted() }
+	return slices.ContainsFunc(ran, endedLastInVain)
+}
+
+// neverRan reports whether a trial cannot have touched the job's files.
+func (r *Runner) neverRan(t *trial) bool {
+	tookNoTime := t.ending.WallSeconds+t.ending.HeldSeconds() == 0
+	return r.lackedMachines(t) || t.ending.Kind == wrapper.NeverLaunched || t.ending.Kind == wrapper.NotStarted && tookNoTime
+}
+
+func (t *trial) hasCompleted() bool {
+	return t.ending.Kind == wrapper.Completed && !t.ending.LeftRunning
+}
+
+// Close makes the closing run of a search that has a result, and adds it to that. size is the one that production gets, and
+// may be nil. The error wraps [ErrIncompleteOutput]. It is nil after a signal, which the result then has.
+func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Configuration) error {
+	ctx = context.WithoutCancel(ctx) // an interrupted run is still recorded
+	c := configuration(result.Best.GetRun().GetConfiguration())
+	if wanted := configuration(size); size != nil && r.canApply(wanted, c) {
+		c = wanted
+	}
+	t, err := r.startClosing(ctx, c, result.Best)
+	if t != nil {
+		err = r.finishClosing(ctx, t)
+		result.ClosedOn, result.Killed, result.IsOutputIncomplete = c.String(), r.killedSizes(), !t.hasCompleted()
+	}
+	if result.Signal = r.signal; r.signal != nil {
+		return nil
+	}
+	if t != nil {
+		err = cmp.Or(err, r.updateSpending(ctx, result))
+	}
+	if err == nil && !t.hasCompleted() {
+		err = fmt.Errorf("the closing run on %s did not complete (%s)%s; %s to try it again", c, cmp.Or(t.ending.Note, string(t.ending.Kind)), seeOutput(t), r.Repeat)
+	}
+	if err != nil && result.IsOutputIncomplete {
+		return fmt.Errorf("%w, because the last trial did not complete and %w", ErrIncompleteOutput, err)
+	}
+	return err
+}
+
+// canApply reports whether the command can be given a size, if it can be given another.
+func (r *Runner) canApply(size, other model.Configuration) bool {
+	launcher := r.Launch.Launcher
+	return (launcher.SetsMachineType || size.MachineType == other.MachineType) && (launcher.SetsNodes || size.ScaleOut == other.ScaleOut)
+}
+
+// startClosing returns nil after an error or a signal.
+func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *karasuv1.SearchStep) (_ *trial, err error) {
+	t := &trial{notes: notes{Phase: claimed, IsClosing: true, Command: r.command, Configuration: c}}
+	if t.Estimate, err = r.estimateClosing(ctx, c, best); err != nil {
+		return nil, fmt.Errorf("no closing run could be started: %w", err)
+	}
+	if left := r.costLeft(); left <= 0 || t.Estimate.Cost > left {
+		return nil, fmt.Errorf("a closing run on %s would exceed the limit on cost; run the job yourself, or %s with a higher --%s", c, r.Repeat, r.costLimit())
+	}
+	if r.interrupted() {
+		return nil, nil
+	}
+	launch := r.closingLaunch(t)
+	r.Starting(fmt.Sprintf("closing run: %s, because the last trial did not complete and may have left the job's output incomplete", c))
+	if t.Trial, err = r.Journal.Add(t.notes); err == nil {
+		err = t.Start(ctx, launch)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("no closing run could be started: %w", err)
+	}
+	t.IsSlurmJob = t.OnSlurm()
+	r.closings = append(r.closings, t)
+	return t, nil
+}
+
+// closingLaunch stops the run only at a limit that the user has stated, since its purpose is to complete.
+func (r *Runner) closingLaunch(t *trial) wrapper.Launch {
+	launch := r.Launch
+	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	if mayStop := launch.Launcher.Stoppable || r.Limits.StopsAtCost; mayStop && !r.Limits.IsCostPerVersion {
+		launch.StopAfterSeconds = r.secondsLeft(t.Estimate)
+	}
+	return launch
+}
+
+// estimateClosing goes by the latest completed run on a size, or else by its forecast. A size that is no candidate has
+// neither, and is assumed to take as long as the best run.
+func (r *Runner) estimateClosing(ctx context.Context, c model.Configuration, best *karasuv1.SearchStep) (estimate, error) {
+	priced := Priced(r.state)
+	of := func(seconds, cost float64) estimate {
+		return estimate{Seconds: seconds, Cost: cost, CostPerSecond: cost / max(seconds, model.MinRuntime.Seconds())}
+	}
+	for _, i := range slices.Backward(stepsOn(r.state, c)) {
+		if step := r.state.GetSteps()[i]; step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
+			return of(step.GetRun().GetRuntimeSeconds(), CostOf(step, priced)), nil
+		}
+	}
+	res, err := r.Daemon.GetSearch(ctx, connect.NewRequest(&karasuv1.GetSearchRequest{Job: r.job(), Forecasts: true}))
+	if err != nil {
+		return estimate{}, err
+	}
+	for _, p := range res.Msg.GetState().GetForecasts() {
+		switch {
+		case configuration(p.GetConfiguration()) != c:
+		case priced:
+			return of(p.GetRuntimeSeconds(), p.GetCostUsd()), nil
+		default:
+			return of(p.GetRuntimeSeconds(), p.GetCoreHours()), nil
+		}
+	}
+	growth := max(float64(c.ScaleOut)/float64(best.GetRun().GetConfiguration().GetScaleOut()), 1)
+	return of(best.GetRun().GetRuntimeSeconds(), growth*CostOf(best, priced)), nil
+}
+
+// resumeClosing finishes the closing run of an earlier command, so that no trial writes beside it.
+func (r *Runner) resumeClosing(ctx context.Context) error {
+	for _, t := range slices.Clone(r.closings) {
+		if t.Phase == settled {
+			continue
+		}
+		if t.Running() {
+			r.Note("waiting for the closing run on %s, which is still running", t.Configuration)
+		} else if end, _ := t.Wait(); t.UnfollowedJob(end) != "" { // an error recurs below
+			r.Note("reattaching to Slurm job %s, the closing run on %s", t.UnfollowedJob(end), t.Configuration)
+			if err := t.Reattach(ctx, r.closingLaunch(t)); err != nil {
+				return fmt.Errorf("reattach to the closing run: %w", err)
+			}
+		}
+		if err := r.finishClosing(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finishClosing waits for a closing run, and stores its cost. After a hangup, a Slurm job stays in the journal.
+func (r *Runner) finishClosing(ctx context.Context, t *trial) (err error) {
+	r.await(t)
+	r.awaitAll(func(t *trial) {
+		if err = r.checkEnded(t); err != nil {
+			return
+		}
+		aborted := t.abortError()
+		r.showOwnError(t)
+		if r.hidesCrash(t) {
+			t.ending.Kind, t.ending.Note = wrapper.Failed, "the program crashed, although its script succeeded"
+		}
+		t.Ending, t.Cost = new(t.ending), r.charge(t, nil)
+		err = cmp.Or(r.close(ctx, t), aborted)
+	})
+	return err
+}
+
+// hidesCrash reports whether a closing run has succeeded with an error that no completed trial has printed.
+func (r *Runner) hidesCrash(t *trial) bool {
+	if t.ending.Kind != wrapper.Completed || r.Launch.Launcher.Trusted() {
+		return false
+	}
+	for hash := range batch.FinalCrashLines(t.logs()...) {
+		hasSurvived := func(other *trial) bool { return other.Outcome == model.OK && slices.Contains(other.Errors.All, hash) }
+		if !slices.ContainsFunc(r.inspected(), hasSurvived) {
+			return true
+		}
+	}
+	return false
+}
+
+// updateSpending leaves the rest of a result as the trials have left it.
+func (r *Runner) updateSpending(ctx context.Context, result *Result) error {
+	res, err := r.Daemon.GetSearch(ctx, connect.NewRequest(&karasuv1.GetSearchRequest{Job: r.job()}))
+	if err != nil {
+		return err
+	}
+	result.State.Spending = res.Msg.GetState().GetSpending()
+	result.Spent = SpentBy(result.State)
+	return nil
+}
