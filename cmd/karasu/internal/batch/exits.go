@@ -22,7 +22,7 @@ var (
 	// loadsSoftware matches the lines that only prepare the environment.
 	loadsSoftware = lazyregexp.New(`^((module|ml|source|\.|spack load|conda activate) [^;&|>]*$|(export +)?\w*(_PATH|PYTHONPATH|\bPATH)=[^;&|>]*$)`)
 	// searchPath matches the variables that say where programs and libraries are.
-	searchPath = lazyregexp.New(`^(export +)?(\w*(LIBRARY|PREFIX|PLUGIN|INCLUDE|CONFIG)_|CUDA_|ROCM_|PYTHON)?PATH$`)
+	searchPath = lazyregexp.New(`^(export +)?(\w*(LIBRARY|PREFIX|PLUGIN|INCLUDE)_|PKG_CONFIG_|CUDA_|ROCM_|PYTHON)?PATH$`)
 	// relativeExit matches the parent folder, a home folder, a cd without an argument, and a temporary folder.
 	relativeExit = lazyregexp.New(`(^|[\s=<>"':/])\.\.($|[\s/"';])|(^|[\s=<>:])~|(^|[;&]\s*)cd\s*($|[;&])|\.home\(\)|\b(mktemp|mkdtemp)\b`)
 	// placeVariable matches the names that sites give to their file systems, which may be set only within a job.
