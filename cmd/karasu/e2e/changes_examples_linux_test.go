@@ -67,7 +67,7 @@ var changeExamples = map[string]func(*changingJob){
 	},
 	"ranks and then nodes": func(j *changingJob) {
 		j.importTable("ranks,runtime_s 1,19280 2,9680 4,4880 8,2480 16,1280", "")
-		j.types("run --job md --target 30m --dry-run -- echo -N {nodes} -n {ranks}", "", 0, "counts ranks, so {nodes} is")
+		j.types("run --job md --target 30m --baseline 16xrank --dry-run -- echo -N {nodes} -n {ranks}", "", 0, "counts ranks, so {nodes} is")
 		j.search("")
 		j.checkForecast(24, 280)
 	},

@@ -368,7 +368,7 @@ func TestSearchRunEndsAndResumesRunningTrials(t *testing.T) {
 	expect("interrupted")
 
 	t.Log("a trial that costs more than the best run is stopped, with its processes")
-	const firstIsFast = `mkdir "$2/first" 2>/dev/null && exec echo 0.05 >"$KARASU_RUNTIME_FILE"; ` + endless
+	const firstIsFast = `[ -e "$2/first" ] || echo $1 >"$2/first"; [ $1 = $(cat "$2/first") ] && exec echo 0.05 >"$KARASU_RUNTIME_FILE"; ` + endless
 	o.searchScript("--job stopped --stoppable --min-runs 2 --max-runs 2 --nodes 4,6,8", firstIsFast, t.TempDir()).end(0)
 	expect("stopped", "OK", "TIMEOUT")
 

@@ -395,9 +395,8 @@ func TestRecordedChanges(t *testing.T) {
 			if side := f.GetAfter(); !near(side.GetCostUsd(), after.GetCostUsd()) || !near(side.GetRuntimeSeconds(), after.GetRuntimeSeconds()) {
 				t.Errorf("%v describes %v", side, after)
 			}
-			saved := map[string]float64{"cheaper": costBefore - after.GetCostUsd()}[want.verdict]
-			if !near(f.GetSavedUsd(), saved) {
-				t.Errorf("saved $%g, want $%g", f.GetSavedUsd(), saved)
+			if f.SavedUsd != nil {
+				t.Errorf("one earlier run confirms a saving of $%g", f.GetSavedUsd())
 			}
 		})
 	}

@@ -109,11 +109,11 @@ func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *
 	return t, nil
 }
 
-// closingLaunch stops the run only at a limit that the user has stated, since its purpose is to complete.
+// closingLaunch stops the run only at the limit on cost, since its purpose is to complete.
 func (r *Runner) closingLaunch(t *trial) wrapper.Launch {
 	launch := r.Launch
 	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
-	if mayStop := launch.Launcher.Stoppable || r.Limits.StopsAtCost; mayStop && !r.Limits.IsCostPerVersion {
+	if launch.Launcher.Stoppable || r.Limits.StopsAtCost {
 		launch.StopAfterSeconds = r.secondsLeft(t.Estimate)
 	}
 	return launch

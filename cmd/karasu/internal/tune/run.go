@@ -123,7 +123,10 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
 		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil { // without one, any example serves
 			example = report.Configuration(latest.GetConfiguration())
-			description = example + ", as in the job's latest run"
+			description = example
+			if isDated := latest.GetStartUnixMillis() > 0; isDated {
+				description += ", as in the job's latest run"
+			}
 		}
 	}
 	words := slices.Concat(args[:at], []string{"--baseline", example}, args[at:])
