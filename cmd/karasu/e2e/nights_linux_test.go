@@ -292,3 +292,17 @@ func TestOnlyTheLimitOfARecurringJobIsRaisedAfterAnImport(t *testing.T) {
 		}
 	}
 }
+
+func TestASlowerModelOfGPUGetsALongerLimit(t *testing.T) {
+	t.Parallel()
+	j := &billedJob{unit: "gpu", gib: 4, inputMB: 2000, partitions: []billedPartition{
+		{name: "ampere", model: "a100", speed: 400, cpu: 1, gpu: 70}, {name: "volta", model: "v100", speed: 200, cpu: 1, gpu: 10},
+	}}
+	j.install(t, newLocalHome(t, "uni", ""))
+	j.search("")
+	for _, command := range []string{"run --job md --dry-run" + submitMD} {
+		if got := j.line(command); !strings.Contains(got, "volta") || minutesIn(got) < 1100 || minutesIn(got) > 1300 {
+			t.Errorf("the script has 600 minutes, and a model that is half as fast gets: %s", got)
+		}
+	}
+}

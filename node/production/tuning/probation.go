@@ -54,6 +54,9 @@ func (l *ledger) enforceProbation() {
 			f := l.facts(l.state.GetSettings(), change{})
 			f.IsCondemned, e.FailedProbation = true, true
 			l.setBaseline(handover.Decide(f))
+			if isRejected { // a pinned job only gets here if Slurm has rejected its pin too
+				l.status.Pin = nil
+			}
 			return
 		}
 	}
