@@ -3,6 +3,7 @@ package wrapper
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -56,7 +57,7 @@ func (s Spool) WithPresentScript(ctx context.Context, searched Searched, job str
 		searched.sizing.Partition = firstPartition(c.own)
 	}
 	searched.sizing.Layout = c.layoutFor(searched.sizing.MachineType)
-	searched.present = new(c.request(searched.sizing.MachineType))
+	searched.present, searched.presentDigest = new(c.request(searched.sizing.MachineType)), c.probationDigest()
 	return searched
 }
 
@@ -129,10 +130,11 @@ func (s Searched) IsEdited() bool {
 	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
 }
 
-// SizeAfterEdit returns the size in the present script if that [Searched.IsEdited]. It is nil otherwise, and if the
-// script has no size on the machine type of an answer.
+// SizeAfterEdit returns the size in the present script if that [Searched.IsEdited], and karasu run has not put it on
+// probation yet. It is nil otherwise, and if the script has no size on the machine type of an answer.
 func (s Searched) SizeAfterEdit(answer *karasuv1.Configuration) *karasuv1.Configuration {
-	if !s.IsEdited() {
+	ranIt := func(run *karasuv1.TunedRun) bool { return run.GetScriptDigest() == s.presentDigest }
+	if !s.IsEdited() || slices.ContainsFunc(s.tuning.GetHistory(), ranIt) {
 		return nil
 	}
 	return s.sizeOfScript(answer)

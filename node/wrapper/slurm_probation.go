@@ -30,8 +30,7 @@ func (j *Job) addDigests(a *attempt, end ending) {
 	if !onSlurm || end.onSlurm == nil || c.site.sizing == nil {
 		return
 	}
-	// Other resources may be the only sign of a larger input.
-	a.report.ScriptDigest = digest(fmt.Sprint(c.scriptDigest(), c.own.TimeLimitSeconds(), c.own.Memory()))
+	a.report.ScriptDigest = c.probationDigest()
 	if j.FindCrash == nil || j.trusted() || end.result != karasuv1.RunResult_RUN_RESULT_SUCCEEDED {
 		return
 	}
@@ -43,6 +42,11 @@ func (j *Job) addDigests(a *attempt, end ending) {
 		a.report.CrashDigest = digest(strings.Join(hashes, " "))
 		j.Note("warning: the job succeeded, but printed: %s", lines[hashes[0]])
 	}
+}
+
+// probationDigest changes with the script's commands, and with the resources that may be the only sign of a larger input.
+func (c *slurmCommand) probationDigest() string {
+	return digest(fmt.Sprint(c.scriptDigest(), c.own.TimeLimitSeconds(), c.own.Memory()))
 }
 
 // scriptDigest changes with the commands of the job's script.

@@ -42,10 +42,10 @@ func TestProductionWarnsOfAnEditedScript(t *testing.T) {
 	w.editScript("WORK=3200", "WORK=3200; true")
 	warns(true, "an edit")
 	w.types(optionsOfMD, "", 0, "--ntasks=8") // no probation covers it
-	w.types("run --job md --dry-run"+submitMD, "", 0, "md on 4x")
+	w.types(productionOfMD, "", 0, "md on 4x")
+	w.types(optionsOfMD, "", 0, "--ntasks=4")
 	w.line(studyOfRanks)
 	warns(false, "a search has found the edit harmless")
-	w.types(optionsOfMD, "", 0, "--ntasks=4")
 }
 
 func TestAScriptWithANewSizeKeepsItUntilItIsSearched(t *testing.T) {
