@@ -75,7 +75,7 @@ type Commons interface {
 	Usable(match func(model.Topic) bool) []commons.Entry
 }
 
-// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, IsHeld, InDoubt and MinPublishedRuns are needed.
+// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, IsHeld, Doubts and MinPublishedRuns are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -113,8 +113,10 @@ type Options struct {
 	FitInBackground bool
 	// MinPublishedRuns is the number of runs from which a job is published; 0 if none ever is.
 	MinPublishedRuns int
-	// IsHeld reports whether a workload is kept from a site's other users, and InDoubt whether its runtimes may be false.
-	IsHeld, InDoubt func(context.Context, private.WorkloadCount) (bool, error)
+	// IsHeld reports whether a workload is kept from a site's other users.
+	IsHeld func(context.Context, private.WorkloadCount) (bool, error)
+	// Doubts returns those that concern a job's own answers. An empty name stands for all jobs.
+	Doubts func(ctx context.Context, job string) ([]*karasuv1.Doubt, error)
 }
 
 // Advisor is safe for concurrent use.

@@ -20,9 +20,12 @@ func TestDoubtsAreWordedFromTheirValues(t *testing.T) {
 		{model.DoubtOnlyMeasured, false, "private, because they were measured while", ""},
 		{model.DoubtAdoptedLabels, false, "held from publication", ""},
 		{model.DoubtMixedGPUs, false, "To keep the models apart", "To keep the models apart"},
-		{"other", false, "If they are right", "If they are right"},
+		{model.DoubtStated, false, "If they are right", "If they are right"},
 	} {
-		d := &karasuv1.Doubt{Job: "j", Finding: "some text", Reason: string(c.reason), AssumesCores: c.assumesCores}
+		source := doubt.OfSource(model.Doubt{Reason: c.reason, Subject: "some text"})
+		d := &karasuv1.Doubt{
+			Job: "j", Finding: source.Finding, Reason: string(c.reason), Remedy: source.Remedy(), ConcernsOnlyPeers: source.ConcernsOnlyPeers(), AssumesCores: c.assumesCores,
+		}
 		public, private := strings.Join(DescribeDoubts([]*karasuv1.Doubt{d}), ""), strings.Join(DescribeOwnDoubts([]*karasuv1.Doubt{d}), "")
 		if !strings.Contains(public, c.public) || !strings.Contains(private, c.private) || c.private == "" && private != "" {
 			t.Errorf("%v is described as %q, and in a private home as %q", d, public, private)

@@ -82,9 +82,6 @@ func PeersEfficiency(s *karasuv1.Scaling, p *karasuv1.ScalingSize) float64 {
 // studyHeadline is the first sentence of a recommendation whose goal is a parallel efficiency.
 func studyHeadline(r *karasuv1.RecommendResponse) string {
 	s := r.GetScaling()
-	if mixesGPUs(r.GetDoubts()) {
-		return mixedGPUsHeadline
-	}
 	if r.GetNeverCompleted() {
 		return "No size is recommended, because no run of the job has completed. Read its logs before you pay for another size."
 	}

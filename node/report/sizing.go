@@ -92,6 +92,10 @@ func AdviceLabel(j *karasuv1.JobAnalysis) string {
 
 // AdviceHeadline states a job's advice in one sentence.
 func AdviceHeadline(j *karasuv1.JobAnalysis) string {
+	if IsInDoubt(j) {
+		suggested := j.GetSuggested()
+		return InDoubtHeadline(ProductionConfiguration(j.GetProduction()), &karasuv1.Configuration{MachineType: suggested.GetMachineType(), ScaleOut: suggested.GetScaleOut()})
+	}
 	hasMoved := j.GetProduction().GetScaleOut() == j.GetScaleOut()
 	if text := fallbackHeadline(j.GetProduction()); text != "" && !hasMoved && !ProposesChange(j) {
 		return text

@@ -76,6 +76,7 @@ const (
 
 // Warnings.
 const (
+	FindingInDoubt                       = FindingKind(finding.InDoubt)
 	FindingReplayDoubt                   = FindingKind(finding.ReplayDoubt)   // replayed seconds and executor seconds, logged ones
 	FindingLostExecutors                 = FindingKind(finding.LostExecutors) // executors
 	FindingCacheRisk         FindingKind = "cache-risk"
@@ -163,6 +164,7 @@ var findingTexts = map[FindingKind]string{
 	FindingDatabricksAutoscale: "Set the cluster's autoscale.max_workers to {count}, with autoscale.min_workers no higher.",
 	FindingLargerWorkers:       "Use workers with more memory per core, or split the data into more partitions.",
 
+	FindingInDoubt:           "karasu jobs show says why. If the runs are right, confirm them with karasu jobs confirm.",
 	FindingReplayDoubt:       "Releasing idle executors may save money, but the amount is unknown: a replay under the job's own settings takes {time} and {time} of executor time, but the log has {time} and {time}.",
 	FindingLostExecutors:     "The latest run succeeded, but lost {executors}. Check for spot workers, memory limits and failing hosts.",
 	FindingCacheRisk:         "The job caches data. If the cache no longer fits, it can be several times slower than predicted.",

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -133,7 +132,7 @@ func PrintFleet(w *bytes.Buffer, fleet *karasuv1.AnalyzeFleetResponse) {
 // listedKinds are the findings that the list shows even if a job has no proposal.
 var listedKinds = []FindingKind{
 	FindingFailing, FindingUnfinishedBound, FindingKilled, FindingJobless, FindingGPUUnpriced, FindingGPUOOM, FindingSkew, FindingSpill, FindingLostWork,
-	FindingMixedJob, FindingTwoWorkloads, FindingTriedBefore, FindingInputGrowth, FindingImplausible, FindingOpenSearch, FindingKind(finding.MixedGPUs),
+	FindingMixedJob, FindingTwoWorkloads, FindingTriedBefore, FindingInputGrowth, FindingImplausible, FindingOpenSearch, FindingInDoubt,
 }
 
 // printFleetEntry prints what the table cannot show of a job: its proposal, then what else needs attention.

@@ -207,6 +207,9 @@ func (h Handover) WasLost() bool { return h.is(rationale.Lost) }
 // IsUncompared reports whether the objection is a baseline that the search has not measured.
 func (h Handover) IsUncompared() bool { return h.is(rationale.Uncompared) }
 
+// IsInDoubt reports whether the objection is a doubt about the job's runs. The size is then nil if the job has none of its own.
+func (h Handover) IsInDoubt() bool { return h.is(rationale.Doubtful) }
+
 // IsResized reports whether the objection is an edit of the size in the job's script.
 func (h Handover) IsResized() bool { return h.is(rationale.Resized) }
 
@@ -214,7 +217,7 @@ func (h Handover) IsResized() bool { return h.is(rationale.Resized) }
 func (h Handover) HasDeparted() bool { return h.is(rationale.Departed) }
 
 // DepartedHint ends a warning of such an edit.
-const DepartedHint = "; to measure the script as it is now, repeat karasu search run with --restart"
+const DepartedHint = "; to measure the script as it is now, repeat karasu search run, with --restart after a change of partition"
 
 // HandOver returns what production gets of an answer, which may be nil. It applies the daemon's decision in the search to the
 // job's present script. search is nil if the job's has been deleted.
@@ -240,6 +243,9 @@ func (s Searched) HandOver(answer *karasuv1.Configuration, search *karasuv1.Sear
 	if decided.GetOverrides() {
 		return s.overridden(decided, own)
 	}
+	if decided == nil && isInDoubt(search, doubts, own) {
+		return Handover{Objection: rationale.Doubtful.Clause(), kind: rationale.Doubtful}
+	}
 	if answer == nil {
 		return Handover{}
 	}
@@ -263,10 +269,17 @@ func (s Searched) sizeOfScript(answer *karasuv1.Configuration) *karasuv1.Configu
 	return wire.FromConfiguration(own)
 }
 
+// isInDoubt asks [rationale.InDoubt] about the size in the job's script, which may be nil. Without that, the daemon knows best.
+func isInDoubt(search *karasuv1.SearchState, doubts []*karasuv1.Doubt, own *karasuv1.Configuration) bool {
+	if own == nil && search != nil {
+		return search.GetInDoubt()
+	}
+	return rationale.InDoubt(doubts, own, search == nil || search.GetSettings().GetMinEfficiency() > 0)
+}
+
 // decide stands in for a daemon that has made no decision, because it is older or knows neither a result nor the script's size.
 func (s Searched) decide(answer, own *karasuv1.Configuration, search *karasuv1.SearchState, doubts []*karasuv1.Doubt) *karasuv1.ProductionSize {
-	inDoubt := slices.ContainsFunc(doubts, func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() })
-	objection := handover.ObjectionTo(search, s.tuning.GetHistory(), inDoubt, int(own.GetScaleOut()))
+	objection := handover.ObjectionTo(search, s.tuning.GetHistory(), isInDoubt(search, doubts, own), int(own.GetScaleOut()))
 	if isResized, _ := s.isResized(answer); isResized && own != nil {
 		objection = cmp.Or(objection, rationale.Resized)
 	}

@@ -29,6 +29,7 @@ echo $2 >"${KARASU_RUNTIME_FILE:-/dev/null}"
 case $3 in
 fails) exit 1 ;;
 is-stopped) exit 124 ;;
+crashes-unseen) exit 0 ;;
 esac
 echo whole >output
 `
@@ -40,6 +41,8 @@ const (
 	completes fate = "completes"
 	fails     fate = "fails"
 	isStopped fate = "is-stopped"
+	// crashesUnseen leaves no output, but exits with 0.
+	crashesUnseen fate = "crashes-unseen"
 )
 
 // fatedRun is a line of the files sizes and runs.
@@ -87,11 +90,11 @@ func (j *overwritingJob) isWhole() bool {
 
 // closedSearch is the answer of a search, with its exit code and its standard error.
 type closedSearch struct {
-	Best, Applied string
-	Trials        int
-	Cost          float64 `json:"search_cost"`
-	ClosingRun    string  `json:"closing_run"`
-	IsIncomplete  bool    `json:"incomplete_output"`
+	Best, Applied, Suggested string
+	Trials                   int
+	Cost                     float64 `json:"search_cost"`
+	ClosingRun               string  `json:"closing_run"`
+	IsIncomplete             bool    `json:"incomplete_output"`
 
 	code  int
 	notes string

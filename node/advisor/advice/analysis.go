@@ -101,7 +101,8 @@ func memoryAdvice(m memory.Assessment) *karasuv1.MemoryAdvice {
 	}
 }
 
-func point(j *sizing.Assessment, c model.Configuration) *karasuv1.ScalingPoint {
+// Point returns the forecast for one size.
+func Point(j *sizing.Assessment, c model.Configuration) *karasuv1.ScalingPoint {
 	executors := c.ScaleOut
 	if v := j.Busiest(); v != nil && j.OnNodes() {
 		executors = max(executors, c.ScaleOut*v.Cluster.MaxExecutors/j.Current().ScaleOut)
@@ -126,7 +127,7 @@ func addScaling(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 	var priced []*karasuv1.ScalingPoint
 	var objectives [][]float64
 	for _, c := range j.Candidates() {
-		p, now := point(j, c), j.Current()
+		p, now := Point(j, c), j.Current()
 		switch {
 		case c.MachineType == now.MachineType && c.ScaleOut >= now.ScaleOut/scaling.MaxFactor && c.ScaleOut <= now.ScaleOut*scaling.MaxFactor:
 			out.Scaling = append(out.Scaling, p)
@@ -145,7 +146,7 @@ func addScaling(j *sizing.Assessment, out *karasuv1.JobAnalysis) {
 }
 
 func proposal(j *sizing.Assessment, a policy.Advice, executors *karasuv1.MemoryAdvice) *karasuv1.SizingAdvice {
-	p := point(j, a.Size)
+	p := Point(j, a.Size)
 	out := &karasuv1.SizingAdvice{Action: string(a.Action), Proposed: p, Reason: message(a.Reason), Backtest: Backtest(j, a)}
 	switch a.Action {
 	case policy.Keep, policy.None, policy.Undo:

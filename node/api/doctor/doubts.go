@@ -4,33 +4,28 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // doubts names the doubtful jobs, in groups that need the same command.
 func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
-	var held, published, unlabelled, unconfirmed []string
+	var held, published, unconfirmed []string
 	for _, d := range all {
 		switch reason := model.DoubtReason(d.GetReason()); {
 		case d.GetPublished():
 			published = append(published, d.GetJob())
 		case reason == model.DoubtGuessedReading: // a table may stay private for good
-		case !homePublishes && reason.AwaitsConfirmation():
-		case d.GetUnlabelled():
-			unlabelled = append(unlabelled, d.GetJob())
-		case !homePublishes:
-			unconfirmed = append(unconfirmed, d.GetJob())
+		case d.GetUnlabelled() || !homePublishes:
+			if rationale.InDoubt([]*karasuv1.Doubt{d}, nil, true) {
+				unconfirmed = append(unconfirmed, d.GetJob())
+			}
 		default:
 			held = append(held, d.GetJob())
 		}
 	}
-	if len(unlabelled) > 0 {
-		c.warn("doubts", "to confirm runs that are right, first add their labels and machine type with: "+report.LabelCommand("JOB"),
-			"jobs without labels have doubtful runs: %s", some(slices.Compact(unlabelled)))
-	}
 	if len(unconfirmed) > 0 {
-		c.warn("doubts", "confirm runs that are right with: karasu share approve --job NAME",
+		c.warn("doubts", "confirm runs that are right with: karasu jobs confirm --job NAME",
 			"jobs have doubtful runs: %s", some(slices.Compact(unconfirmed)))
 	}
 	const review = "review them with: karasu share approve"

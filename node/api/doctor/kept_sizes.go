@@ -32,7 +32,7 @@ func KeptSizes(all []KeptSize, err error) []*karasuv1.Check {
 	for _, objection := range slices.Sorted(maps.Keys(jobs)) {
 		advice := "repeat the job's karasu search run"
 		if objection == rationale.Doubtful {
-			advice = "if the result is right, confirm it without publishing it: karasu share approve --private --job NAME"
+			advice = "if the result is right, confirm it without publishing it: karasu jobs confirm --job NAME"
 		}
 		if objection == rationale.Lost {
 			advice = "if the size was not the cause: karasu tune resume --job NAME"

@@ -8,17 +8,12 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
-	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // Annotate adds the doubts about a job to an answer of the API that is based on the job's runs. If the
 // answer is that of a search's last report or of its limit, it also has the search published.
 func (s *Service) Annotate(ctx context.Context, request, response any) (err error) {
-	if begun, isRun := response.(*karasuv1.BeginRunResponse); isRun {
-		question, _ := request.(*karasuv1.BeginRunRequest)
-		s.warnRun(ctx, model.NormalizeName(question.GetJob()), begun)
-	}
 	if next, isNext := request.(*karasuv1.NextConfigurationRequest); isNext && next.GetAtLimit() {
 		s.PublishSoon(model.NormalizeName(next.GetJob()))
 	}
@@ -33,18 +28,6 @@ func (s *Service) Annotate(ctx context.Context, request, response any) (err erro
 		}
 	}
 	return err
-}
-
-// warnRun tells a run on the baseline of a doubt, since that size may be the result of a doubtful search. It
-// gives no figures, which the caller may not read. The run has begun, so an error must not fail it.
-func (s *Service) warnRun(ctx context.Context, job string, begun *karasuv1.BeginRunResponse) {
-	if begun.GetState() != string(search.TuningBaseline) {
-		return
-	}
-	isAboutRuns := func(d *karasuv1.Doubt) bool { return !model.DoubtReason(d.GetReason()).AwaitsConfirmation() }
-	if doubts, err := s.Doubts(ctx, job); err == nil && slices.ContainsFunc(doubts, isAboutRuns) {
-		begun.Reason += "; the job's runs are in doubt, and karasu recommend says why"
-	}
 }
 
 // hasKnownUnit reports whether all of a workload's sizes count cores, ranks or GPUs, so that its hours need no machine type.

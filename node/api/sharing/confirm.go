@@ -111,7 +111,7 @@ func (s *Service) ownFindings(ctx context.Context, job string) (findings, error)
 	return all.open().where(func(f finding) bool { return !f.ConcernsOnlyPeers() }), err
 }
 
-// OwnDoubts returns those of a job's doubts that may keep it on its size.
+// OwnDoubts returns those of a job's doubts that may keep it on its size. An empty name stands for all jobs.
 func (s *Service) OwnDoubts(ctx context.Context, job string) ([]*karasuv1.Doubt, error) {
 	own, err := s.ownFindings(ctx, job)
 	if err != nil {

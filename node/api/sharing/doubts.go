@@ -97,12 +97,6 @@ func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, er
 	return len(all.open()) > 0, err
 }
 
-// InDoubt reports whether an open doubt also concerns the user's own answers.
-func (s *Service) InDoubt(ctx context.Context, w private.WorkloadCount) (bool, error) {
-	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
-	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.ConcernsOnlyPeers() }), err
-}
-
 // findingsOf checks the named jobs, or without names all of the caller's.
 func (s *Service) findingsOf(ctx context.Context, jobs ...string) (findings, error) {
 	if len(jobs) == 0 {

@@ -10,7 +10,7 @@ import (
 
 // doubtsFor returns the doubts about the runs that an answer is based on. A search that is measuring its job again is
 // based only on its new trials, which count nowhere else yet.
-func (s *Service) doubtsFor(ctx context.Context, job string, response any) (out []*karasuv1.Doubt, _ error) {
+func (s *Service) doubtsFor(ctx context.Context, job string, response any) ([]*karasuv1.Doubt, error) {
 	var state *karasuv1.SearchState
 	if answer, isSearch := response.(interface{ GetState() *karasuv1.SearchState }); isSearch {
 		state = answer.GetState()
@@ -25,11 +25,8 @@ func (s *Service) doubtsFor(ctx context.Context, job string, response any) (out 
 			trials = append(trials, r)
 		}
 	}
-	checked := s.check(ctx, trials)
-	for _, d := range checked.Doubts {
-		m := doubtMessage(trials[0].Workload, d)
-		m.ExemptSizes = checked.Exempt.From(d.Kind)
-		out = append(out, m)
+	if len(trials) == 0 {
+		return nil, nil
 	}
-	return out, nil
+	return s.check(ctx, trials).messages(trials[0].Workload), nil
 }

@@ -1,17 +1,13 @@
 package sharing
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/share"
-	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -26,14 +22,6 @@ type review struct {
 	verdict
 	// Counted is when the runs that count were started.
 	Counted period
-}
-
-// verdict is what the present rules say about some runs of one workload.
-type verdict struct {
-	Doubts []doubt.Doubt
-	Exempt doubt.Exemptions
-	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
-	Curve *share.Curve
 }
 
 // period is the earliest and the latest start of some runs. It is zero if there are none.
@@ -99,11 +87,11 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 		latest.review = r
 		return r, nil
 	}
-	_, counted, err := s.runsOf(ctx, w.Workload)
+	checked, counted, err := s.checkStored(ctx, w.Workload)
 	if err != nil {
 		return review{}, err
 	}
-	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), verdict: s.check(ctx, counted)}
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), verdict: checked}
 	latest.review = r
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)
@@ -123,75 +111,4 @@ func (r *runSource) Curve(w share.SourceWorkload) *share.Curve {
 		return nil
 	}
 	return latest.Curve
-}
-
-// runsOf returns the runs of a workload, and those of them that its records are based on.
-func (s *Service) runsOf(ctx context.Context, w model.Workload) (stored, counted []model.Run, err error) {
-	return s.judge.Stored(ctx, w)
-}
-
-// check judges the runs of one workload by the curve that would be published of them.
-func (s *Service) check(ctx context.Context, runs []model.Run) (v verdict) {
-	main := history.OneCurve(runs)
-	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
-	named := doubt.NamedGPUsOf(main)
-	if !hasSeveralScaleOuts(main) && !s.hasSeveralGPUModels(main, named) {
-		return v
-	}
-	measured := share.GroupRuns(main)[0].Measure(s.publisher.Lookup)
-	if hasSeveralScaleOuts(main) {
-		v.Doubts = append(v.Doubts, s.judgeCurves(ctx, s.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
-	}
-	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat { // that includes a rise
-		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
-	}
-	v.Doubts = append(v.Doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
-	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)
-	if len(main) == len(runs) {
-		v.Curve = &measured.Curve
-	}
-	return v
-}
-
-func hasSeveralScaleOuts(runs []model.Run) bool {
-	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
-}
-
-func (s *Service) hasSeveralGPUModels(runs []model.Run, named doubt.NamedGPUs) bool {
-	models := map[string]bool{}
-	for machineType := range named {
-		listed, _, _ := s.publisher.Lookup(runs[0].Workload.Infrastructure, machineType)
-		models[named.ModelOf(machineType, listed)] = true
-	}
-	delete(models, "")
-	return len(models) > 1
-}
-
-// judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.
-func (s *Service) judgeCurves(ctx context.Context, style model.Style, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
-	doubts := doubt.OfCurve(summarised, style)
-	for _, ofFit := range doubt.OfCurve(fitted, style) {
-		if !slices.ContainsFunc(doubts, func(d doubt.Doubt) bool { return d.Kind == ofFit.Kind }) {
-			doubts = append(doubts, ofFit)
-		}
-	}
-	isExplained := func(d doubt.Doubt) bool { return d.Kind == doubt.Flat && s.isOversized(ctx, runs) }
-	return slices.DeleteFunc(doubts, isExplained)
-}
-
-// maxReadLogs bounds the runs for which a log is looked for.
-const maxReadLogs = 20
-
-// isOversized reports whether the latest log of a workload's largest size explains a flat curve.
-func (s *Service) isOversized(ctx context.Context, runs []model.Run) bool {
-	logged := slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return r.Origin == "" || r.Outcome != model.OK })
-	slices.SortFunc(logged, func(a, b model.Run) int {
-		return cmp.Or(cmp.Compare(b.Configuration.ScaleOut, a.Configuration.ScaleOut), b.Start.Compare(a.Start))
-	})
-	for _, r := range logged[:min(len(logged), maxReadLogs)] {
-		if stored, err := s.private.GetExecution(ctx, r.ID()); err == nil { // a reported run has an origin, but no log
-			return doubt.ExplainsFlatCurve(&stored.Execution)
-		}
-	}
-	return false
 }

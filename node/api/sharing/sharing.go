@@ -20,7 +20,6 @@ import (
 	"github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/commons"
-	"github.com/karasu-project/karasu/store/private"
 )
 
 // Options are the dependencies of a [Service]. All are required.
@@ -56,12 +55,10 @@ type Options struct {
 
 // Service publishes and retracts records. It is safe for concurrent use.
 type Service struct {
-	private     *private.DB
+	Checker
 	commons     *commons.DB
 	signer      *commons.Signer
 	catalog     *catalog.Catalog
-	labels      labels.Rule
-	judge       jobs.Judge
 	finished    func() []elastic.Finished
 	ignores     func(users.User) bool
 	isAnnounced func(model.Topic) bool
@@ -98,14 +95,17 @@ type Service struct {
 // New builds the service. It publishes nothing until [Service.Run].
 func New(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{
-		private: o.Private.DB, commons: o.Commons, signer: o.Signer, catalog: o.Catalog, labels: o.Labels, finished: o.Finished, logger: o.Logger,
+		commons: o.Commons, signer: o.Signer, catalog: o.Catalog, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
 		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores, isAnnounced: o.IsAnnounced,
 		reviews:  reviews{latest: map[string]*latestReview{}},
 		holds:    doubtHolds{db: o.Private.DB},
 		compared: comparisons{latest: map[string]comparison{}},
-		judge:    jobs.Judge{Loader: jobs.LoaderOf(o.Private), Catalog: o.Catalog, Labels: o.Labels},
+		Checker: Checker{
+			private: o.Private.DB, labels: o.Labels, lookup: o.Lookup,
+			judge: jobs.Judge{Loader: jobs.LoaderOf(o.Private), Catalog: o.Catalog, Labels: o.Labels},
+		},
 	}
 	s.stageModels.Near, s.throughputs.Near = o.Near, o.Near
 	policy, err := o.Config.Policy()

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
@@ -61,7 +62,7 @@ type analysis struct {
 }
 
 // analyze returns nil if the job has neither stored nor reported runs.
-func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
+func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJobRequest, others *related, kept keptSizes) (*analysis, error) {
 	runs, err := s.source.runs(ctx, name)
 	if err != nil {
 		return nil, err
@@ -74,7 +75,7 @@ func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJ
 	var a *analysis
 	switch {
 	case len(runs) > 0:
-		if a, err = s.assess(ctx, runs, r, others); err != nil {
+		if a, err = s.assess(ctx, runs, r, others, kept.of(name)); err != nil {
 			return nil, err
 		}
 	case len(reported) > 0:
@@ -120,7 +121,7 @@ func (s *Service) currentHistory(ctx context.Context, runs []model.Run) (_ model
 }
 
 // assess asks the engine about at least one stored run.
-func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related) (*analysis, error) {
+func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related, doubts standing) (*analysis, error) {
 	w, h, err := s.currentHistory(ctx, runs)
 	if err != nil {
 		return nil, err
@@ -149,12 +150,18 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
-	a.JobAnalysis = advice.Analysis(j, a.advice, runs)
+	if doubts.isInDoubt && !restsOnFailures(j, a.advice) {
+		a = withhold(j, a.advice, runs, doubts.kept)
+	} else {
+		a.JobAnalysis = advice.Analysis(j, a.advice, runs)
+	}
 	if awaitsFirstRun := len(h.Runs) > 0 && h.Runs[0].Verdict == history.EarlierVersion; awaitsFirstRun {
 		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil
 	}
 	a.Goal = advice.Goal(wanted.In(j.UnitOn(j.Current())))
-	a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
+	if !report.IsInDoubt(a.JobAnalysis) {
+		a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
+	}
 	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing(), w.Framework}).basis
 	return a, nil
 }
@@ -169,7 +176,7 @@ func (s *Service) addDetails(ctx context.Context, a *analysis) error {
 			return err
 		}
 	}
-	if j := a.job; j != nil && j.Runs() > 0 {
+	if j := a.job; j != nil && j.Runs() > 0 && !report.IsInDoubt(a.JobAnalysis) {
 		a.Advice.RuledOut = advice.RuledOut(j, j.ExplainAdvice(j.Candidates(), a.advice))
 	}
 	if b := a.GetAdvice().GetBacktest(); b != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/peers/prediction"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -46,6 +47,8 @@ type Service struct {
 	// replaced before the first request.
 	Savings  func(job string) *karasuv1.RealisedSavings
 	Deadline func(job string) float64
+	// KeptSizes, unless nil, returns the jobs in doubt, each with its size in production or nil. An empty name stands for all jobs.
+	KeptSizes func(ctx context.Context, job string) (map[string]*karasuv1.ProductionSize, error)
 
 	source source
 	usages usages
@@ -62,6 +65,7 @@ type cacheKey struct {
 	deadline        float64
 	killed, jobless int
 	tuning          *karasuv1.StoredTuning
+	doubts          standing
 }
 
 // cached is a job's analysis and the revisions that it was computed from.
@@ -124,7 +128,11 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.analyze(ctx, name, r, s.related(unfinished))
+	kept, err := s.keptSizes(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	a, err := s.analyze(ctx, name, r, s.related(unfinished), kept)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +156,7 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 // withSavings returns a tuned job's analysis as a copy with its realised savings, which change
 // independently of the cache.
 func (s *Service) withSavings(j *karasuv1.JobAnalysis) *karasuv1.JobAnalysis {
-	if savings := s.Savings(j.GetJob()); savings != nil {
+	if savings := s.Savings(j.GetJob()); savings != nil && !report.IsInDoubt(j) {
 		j = proto.CloneOf(j)
 		j.Realised = savings
 	}
@@ -238,6 +246,10 @@ func (s *Service) Fleet(ctx context.Context, r *karasuv1.AnalyzeFleetRequest) (*
 // refresh brings the cache up to date on all cores. After wait, if that is not 0, it starts
 // no further job and counts them as pending; it always starts one.
 func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *related, wait time.Duration) (pending int, err error) {
+	kept, err := s.keptSizes(ctx, "")
+	if err != nil {
+		return 0, err
+	}
 	priced, old := s.prices.refresh(), s.cache
 	s.cache = make(map[string]*cached, len(jobs))
 	group, ctx := errgroup.WithContext(prediction.SharingRuns(ctx))
@@ -251,7 +263,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 		s.cache[j.Name] = c
 		key := cacheKey{
 			runs: j.Revision, prices: priced, deadline: s.Deadline(j.Name), tuning: s.source.Summary(j.Name),
-			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]),
+			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]), doubts: kept.of(j.Name),
 		}
 		switch {
 		case c.analysis != nil && c.key == key && c.peers == others.revision(ctx, c.analysis):
@@ -263,7 +275,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 			continue
 		}
 		group.Go(func() error {
-			a, err := s.analyze(ctx, j.Name, nil, others)
+			a, err := s.analyze(ctx, j.Name, nil, others, kept)
 			if err != nil {
 				return err
 			}

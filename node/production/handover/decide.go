@@ -66,7 +66,8 @@ type Search struct {
 type Decision struct {
 	Baseline
 	Origin rationale.Origin
-	// Objection is why the job should not get its search's result. Only a job without any other size gets it all the same.
+	// Objection is why the job should not get its search's result. Only a job without any other size gets it all the same,
+	// and not if it is in doubt.
 	Objection rationale.Objection
 }
 
@@ -97,12 +98,16 @@ func Decide(f Facts) Decision {
 	case objection != rationale.None && f.Own != nil:
 		return Decision{Baseline{Size: f.Own, AwaitsSearch: objection != rationale.Uncompared}, rationale.Own, objection}
 
-	// 5. It gets its search's result, or the nearest size that is possible and in time.
+	// 5. Otherwise, a job in doubt has no size, since any of its trials may be the false one.
+	case objection == rationale.Doubtful:
+		return Decision{Baseline{Size: present.Size, AwaitsSearch: true}, rationale.Own, objection}
+
+	// 6. It gets its search's result, or the nearest size that is possible and in time.
 	case f.Search != nil && f.Search.Result != nil:
 		baseline, origin := f.fromResult()
 		return Decision{baseline, origin, objection}
 
-	// 6. Without a result, it gets its own size, its imported size or its largest trial.
+	// 7. Without a result, it gets its own size, its imported size or its largest trial.
 	case present.Size != nil:
 		return Decision{present, rationale.Own, objection}
 	case f.Imported != nil:

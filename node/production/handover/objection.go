@@ -5,11 +5,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/rationale"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/wire"
 )
 
 // IsResized reports whether a user has given a Slurm script another size than it had in its search, and than that search's
@@ -19,8 +16,8 @@ func IsResized(searched, present, result int) bool {
 	return present != max(searched, 1) && present != result
 }
 
-// ObjectionTo judges a search for a job of some size. inDoubt is true if an open doubt concerns the job's own
-// answers. The search is nil if it has been deleted, and only its runs remain.
+// ObjectionTo judges a search for a job of some size. inDoubt is the result of [rationale.InDoubt].
+// The search is nil if it has been deleted, and only its runs remain.
 func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bool, ownSize int) rationale.Objection {
 	isStudy := search.GetSettings().GetMinEfficiency() > 0
 	switch {
@@ -32,7 +29,7 @@ func ObjectionTo(search *karasuv1.SearchState, production Production, inDoubt bo
 		return rationale.None
 	case !slices.ContainsFunc(search.GetSteps(), hasCompleted):
 		return rationale.NoTrial
-	case inDoubt && isStudy, inDoubt && slices.ContainsFunc(search.GetSteps(), mayMiscountWork):
+	case inDoubt:
 		return rationale.Doubtful
 	case isStudy && isUnfinished(search, ownSize):
 		return rationale.Unfinished
@@ -54,15 +51,6 @@ func (p Production) hasLeft(size *karasuv1.Configuration) bool {
 
 func hasCompleted(step *karasuv1.SearchStep) bool {
 	return step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK
-}
-
-// mayMiscountWork reports whether a trial's work may have depended on its size. Without such a trial,
-// the cheapest size of an ordinary search is its answer even on a flat curve.
-func mayMiscountWork(step *karasuv1.SearchStep) bool {
-	run := step.GetRun()
-	part, _ := catalog.ParsePart(run.GetConfiguration().GetMachineType())
-	mayTrain := part.GPUs > 0 || model.FrameworkOf(run.GetWorkload().GetFramework()).Training
-	return mayTrain || wire.ToDoubts(run).Has(model.DoubtSuspectedCrash) || run.GetTiming() == karasuv1.Timing_TIMING_EXTRAPOLATED
 }
 
 // isUnfinished reports whether a study was interrupted, or was ended while its answer could still have been a larger size

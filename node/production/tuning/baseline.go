@@ -58,7 +58,7 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 		}
 	}
 	d := handover.Decide(f)
-	if d.Size == nil { // the imported size takes time to find, so it is computed last
+	if d.Size == nil && d.Objection != rationale.Doubtful { // the imported size takes time to find, so it is computed last
 		if f.Imported, err = l.importedSize(ctx, r); err != nil {
 			return err
 		}

@@ -49,7 +49,10 @@ func (l *ledger) review(ctx context.Context, rerun bool) (*view, error) {
 	}
 	// The runs of one class may not show what keeps the whole job from being tuned.
 	guard.Obstacle = cmp.Or(guard.Obstacle, facts.ObstacleOf(v.all).Reason)
-	guard.Rerun = rerun
+	guard.Rerun, guard.Settled = rerun, l.settledSizes()
+	if guard.InDoubt, err = l.isInDoubt(ctx); err != nil {
+		return nil, err
+	}
 	if given.GetVaryMachineType() && guard.Obstacle == "" {
 		guard.Machines = l.advisor.Alternatives(w.Infrastructure, v.all.Baseline)
 	}
@@ -117,6 +120,9 @@ func (l *ledger) decide(j *sizing.Assessment, g policy.Guard) *policy.Decision {
 		}
 	}
 	d.Reason += l.describeProbation(resume)
+	if g.InDoubt {
+		d.Reason += "; karasu jobs show names the doubt, and " + report.ConfirmCommand(l.status.GetJob()) + " ends it"
+	}
 	if j.PlansForFormerInput() {
 		d.Reason += "; without --input, a run is sized for the largest recent input, " + report.Size(j.PeakInput)
 	}

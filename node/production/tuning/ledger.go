@@ -124,7 +124,10 @@ func (l *ledger) update(ctx context.Context) error {
 	}
 	l.account(v)
 	l.publishPeaks(v)
-	return l.save(ctx)
+	if err := l.save(ctx); err != nil || len(l.added) == 0 {
+		return err
+	}
+	return l.followDoubts(ctx, v.guard.InDoubt)
 }
 
 func (l *ledger) save(ctx context.Context) error {

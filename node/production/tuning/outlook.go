@@ -101,6 +101,9 @@ func (s *Service) outlookOf(ctx context.Context, job string) (outlook, error) {
 	o := outlook{ledger: l, request: l.requestAdvice()}
 	d, hasSearch, err := l.expect(ctx, true)
 	if hasSearch {
+		if d.Objection == rationale.Doubtful {
+			d = l.afterTuning(d)
+		}
 		o.size = d.Message()
 	}
 	return o, err
@@ -121,7 +124,7 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 		return s.annotateRecommendation(ctx, question, answer)
 	case *karasuv1.AnalyzeJobResponse:
 		o, err := s.outlookOf(ctx, answer.GetJob().GetJob())
-		answer.Job.Production, answer.Job.Request = o.size, o.request
+		answer.Job.Production, answer.Job.Request = cmp.Or(answer.GetJob().GetProduction(), o.size), o.request
 		if hasSearch := o.ledger != nil; err != nil || !hasSearch {
 			return err
 		}
@@ -136,7 +139,19 @@ func (s *Service) Annotate(ctx context.Context, request, response any) error {
 	case *karasuv1.GetSearchResponse:
 		o, err := s.outlookOf(ctx, answer.GetState().GetSettings().GetWorkload().GetJob())
 		answer.State.Production, answer.State.Request = o.size, o.request
-		return err
+		return errors.Join(err, s.markSearch(ctx, answer.GetState()))
+	case interface{ GetState() *karasuv1.SearchState }:
+		return s.markSearch(ctx, answer.GetState())
+	case *karasuv1.ListSearchesResponse:
+		return s.markSearches(ctx, answer.GetSearches())
+	case *karasuv1.SweepResponse:
+		return s.withholdSweep(ctx, answer)
+	}
+	switch question := request.(type) {
+	case *karasuv1.ConfirmRunsRequest:
+		return s.reconsider(ctx, question.GetJob())
+	case *karasuv1.ApproveJobsRequest:
+		return s.reconsider(ctx, question.GetJobs()...)
 	}
 	return nil
 }
@@ -199,6 +214,9 @@ func (s *Service) annotateRecommendation(ctx context.Context, question *karasuv1
 	if o.request != nil {
 		answer.Notes = append(answer.Notes, advice.AsClause(o.request.GetText()))
 	}
+	if isWithheld, err := s.withholdRecommendation(ctx, question, answer); isWithheld || err != nil {
+		return err
+	}
 	if searched, err := s.jobs.Search(ctx, w); searched == nil || o.size == nil { // the question may be about another workload
 		return err
 	}
@@ -237,15 +255,24 @@ func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.Reco
 // leadWith makes a size the first prediction, so that clients of earlier releases get it too.
 func (l *ledger) leadWith(ctx context.Context, size *karasuv1.Configuration, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) {
 	const maxPredictions = 5
-	compared, _ := l.advisor.Recommend(ctx, asked, size) // a script needs the size even without its forecast
-	first := cmp.Or(compared.GetCurrent(), &karasuv1.Prediction{Configuration: size})
+	first := l.forecastOn(ctx, asked, size)
 	others := slices.DeleteFunc(answer.GetPredictions(), func(p *karasuv1.Prediction) bool { return proto.Equal(p.GetConfiguration(), size) })
 	answer.Predictions = append([]*karasuv1.Prediction{first}, others[:min(len(others), maxPredictions-1)]...)
 	hasCompleted := slices.ContainsFunc(l.runs, func(r model.Run) bool { return r.Outcome == model.OK && r.Configuration == jobs.Configuration(size) })
 	if isListed := slices.ContainsFunc(answer.GetTried(), func(c *karasuv1.Configuration) bool { return proto.Equal(c, size) }); hasCompleted && !isListed {
 		answer.Tried = append(answer.Tried, size)
 	}
-	// These described the former first prediction.
+	forgetFirstPrediction(answer)
+}
+
+// forecastOn returns the prediction of a size. A script needs the size even without its forecast.
+func (s *Service) forecastOn(ctx context.Context, asked *karasuv1.SearchSettings, size *karasuv1.Configuration) *karasuv1.Prediction {
+	compared, _ := s.advisor.Recommend(ctx, asked, size)
+	return cmp.Or(compared.GetCurrent(), &karasuv1.Prediction{Configuration: size})
+}
+
+// forgetFirstPrediction removes what an answer says about the size that has led it so far.
+func forgetFirstPrediction(answer *karasuv1.RecommendResponse) {
 	answer.SearchResult, answer.FirstOutgrown = false, ""
 	answer.Basis = strings.TrimSuffix(answer.GetBasis(), advice.ResultComesFirst)
 	answer.Analysis, answer.Backtest, answer.Safe, answer.Peers = nil, nil, nil, nil

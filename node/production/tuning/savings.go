@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing/harm"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
@@ -61,6 +62,12 @@ func (l *ledger) account(v *view) {
 		total = report.AddSavings(total, savingsOf(e))
 	}
 	l.status.Savings, l.status.PeerOutcomes = total, advice.PeerOutcomes(entries)
+	if v.guard.InDoubt { // a run that crashed unseen has saved nothing
+		l.status.Savings = &karasuv1.RealisedSavings{
+			Runs: total.GetRuns(), Trials: total.GetTrials(), Failures: total.GetFailures(), DeadlineMisses: total.GetDeadlineMisses(),
+			UnpricedRuns: total.GetRuns(), WithheldReason: rationale.Doubtful.Clause(), UncomparedReason: rationale.Doubtful.Clause(),
+		}
+	}
 }
 
 func dollarsOf(e *karasuv1.TunedRun) *karasuv1.RunCost {

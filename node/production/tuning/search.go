@@ -16,7 +16,6 @@ import (
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -39,7 +38,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 		}
 		return nil
 	}
-	inDoubt, err := l.inDoubt(ctx)
+	doubts, err := l.doubtsOf(ctx, l.status.GetJob())
 	if err != nil {
 		return err
 	}
@@ -47,8 +46,14 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 		f.Own = cmp.Or(f.Own, l.sizeBeforeSearch(result), uncompared)
 	}
 	compared := cmp.Or(f.Requested, f.Present.Size, f.Own)
+	// A baseline on another machine type than the result is no fallback, but a job in doubt has nothing else.
+	named, isStudy := l.terms.GetBaseline(), searched.GetMinEfficiency() > 0
+	inDoubt := rationale.InDoubt(doubts, cmp.Or(compared, named), isStudy)
+	if inDoubt && compared == nil && named != nil && canApply(r, named) {
+		f.Own = named
+	}
 	f.Search = &handover.Search{
-		Result: result, IsStudy: searched.GetMinEfficiency() > 0,
+		Result: result, IsStudy: isStudy,
 		Objection: handover.ObjectionTo(state, l.production(), inDoubt, int(compared.GetScaleOut())),
 	}
 	if mayTakeResult := f.HasOnlyDefault || f.Present.AwaitsSearch; mayTakeResult && l.hasResizedScript(result) {
@@ -118,19 +123,6 @@ func (l *ledger) adoptLabels(ctx context.Context) error {
 		given.Framework, given.Algorithm = w.GetFramework(), w.GetAlgorithm()
 	}
 	return err
-}
-
-func (l *ledger) inDoubt(ctx context.Context) (bool, error) {
-	if l.advisor.InDoubt == nil {
-		return false, nil
-	}
-	workloads, err := l.db.SelectWorkloads(ctx, private.Filter{Job: l.status.GetJob()})
-	for _, w := range workloads {
-		if doubtful, err := l.advisor.InDoubt(ctx, w); doubtful || err != nil {
-			return doubtful, err
-		}
-	}
-	return false, err
 }
 
 // targetForTrials returns how long a search's trial may have taken, if its size is to finish a run in

@@ -3,6 +3,7 @@ package doubt
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/karasu-project/karasu/model"
@@ -102,6 +103,39 @@ func TestTrueCurvesPassAndFalseOnesDoNot(t *testing.T) {
 			if got := kindOf(points, style); got != want {
 				t.Fatalf("got %q, want %q for %+v", got, want, points)
 			}
+		}
+	}
+}
+
+func TestASizeThatIsFarSlowerThanASmallerOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		points     []model.Point
+		isDoubtful bool
+	}{
+		"crashes that look like scaling": {doubling(95, 60, 660, 360), true},
+		"on one of two types":            {append(doubling(400, 200, 110), larger(doubling(20, 100))...), true},
+		"past the optimum":               {doubling(100, 60, 70, 140), false},
+		"a stopped smaller size":         {firstStopped(doubling(20, 100, 60)), false},
+	} {
+		if got := OfSlowdown(c.points); (len(got) > 0) != c.isDoubtful {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestAFlatCurveExemptsOnlyTheSizesThatAreAboutAsFast(t *testing.T) {
+	points := doubling(95, 95, 110, 360)
+	runs := []model.Run{{Workload: model.Workload{Framework: "mpi"}}}
+	if got, want := ExemptionsOf(runs, points).From(Flat), []string{"1xbatch", "2xbatch", "4xbatch"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	for name, miscounted := range map[string]model.Run{
+		"training":       {Workload: model.Workload{Framework: "pytorch"}},
+		"a short trial":  {Timing: model.TimingExtrapolated},
+		"a size in GPUs": {Configuration: model.Configuration{MachineType: "ampere-8cpu-1gpu", ScaleOut: 1}},
+	} {
+		if got := ExemptionsOf([]model.Run{miscounted}, points).From(Flat); got != nil {
+			t.Errorf("%s: %v are exempt", name, got)
 		}
 	}
 }

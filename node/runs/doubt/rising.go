@@ -10,21 +10,55 @@ import (
 const minSlowdown = 3
 
 // OfSlowdown doubts a curve on which a size is several times as slow as a smaller one, as it is if the job crashes on
-// that one without an exit code. One machine type suffices, since the others may have enough memory on any size.
+// that one without an exit code. A quarter of the machine types suffices, since the others may have enough memory
+// on any size. Among dozens of types, one such run is chance.
 func OfSlowdown(points []model.Point) []Doubt {
-	worst, finding := 0.0, ""
-	for _, c := range curvesOf(points) {
-		for smaller := range c {
-			for larger := smaller + 1; larger < len(c) && c[smaller].OK > 0; larger++ {
-				if slowdown := c.speedUp(larger, smaller); slowdown > worst {
-					worst = slowdown
-					finding = fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", c[larger].Configuration, slowdown, c[smaller].Configuration)
-				}
+	curves := curvesOf(points)
+	var found []Doubt
+	for _, c := range curves {
+		if d, isRising := c.rising(); isRising {
+			found = append(found, d)
+		}
+	}
+	if len(found) == 0 || 4*len(found) < len(curves) {
+		return nil
+	}
+	return found[:1]
+}
+
+func (c curve) rising() (_ Doubt, doubtful bool) {
+	fast, slow := 0, 0
+	for smaller := range c {
+		for larger := smaller + 1; larger < len(c) && c[smaller].OK > 0; larger++ {
+			if c.speedUp(larger, smaller) > c.speedUp(slow, fast) {
+				fast, slow = smaller, larger
 			}
 		}
 	}
-	if worst < minSlowdown {
+	slowdown := c.speedUp(slow, fast)
+	return Doubt{Kind: Rising, Finding: describeRise(c[fast].Configuration, c[slow].Configuration, slowdown)}, slowdown >= minSlowdown
+}
+
+// OfSlowTrial judges a trial that does not count, because it was implausibly slow beside the runs that do. If those are
+// all on smaller sizes, it may instead be the only one that did the job's work: a crash confirms itself when it is repeated.
+func OfSlowTrial(slow *model.Run, counted []model.Run) []Doubt {
+	var smaller *model.Run
+	for i, r := range counted {
+		switch {
+		case r.Outcome != model.OK || r.Configuration.MachineType != slow.Configuration.MachineType:
+		case r.Configuration.ScaleOut >= slow.Configuration.ScaleOut:
+			return nil
+		default:
+			smaller = &counted[i]
+		}
+	}
+	if smaller == nil {
 		return nil
 	}
-	return []Doubt{{Kind: Rising, Finding: finding}}
+	finding := describeRise(smaller.Configuration, slow.Configuration, slow.RuntimeSeconds/smaller.RuntimeSeconds)
+	return []Doubt{{Kind: Rising, Finding: finding, Provisional: true}}
+}
+
+func describeRise(smaller, larger model.Configuration, slowdown float64) string {
+	return fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", larger, slowdown, smaller)
 }

@@ -49,6 +49,8 @@ func (d Doubt) ConcernsOnlyPeers() bool {
 		return true
 	case model.DoubtJoinedVersions: // the user has said that they are one
 		return true
+	case model.DoubtLostGPUs: // the job's own answers compare only runs on GPUs
+		return true
 	case model.DoubtMaximumWorkers: // the job's own model knows the share that was held
 		return true
 	default:

@@ -43,7 +43,7 @@ const (
 // clauses are for users.
 var clauses = map[Objection]string{
 	NoTrial:    "no trial of the job's search has completed",
-	Doubtful:   "the job's trials are in doubt",
+	Doubtful:   "the job's runs are in doubt",
 	Unfinished: "the job's study is unfinished",
 	Lost:       "a production run on the result of the job's search was lost",
 	Uncompared: "the job's search ended before it could measure its baseline, which may be better",

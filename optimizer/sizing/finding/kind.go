@@ -29,7 +29,7 @@ const (
 	NoSuccess          Kind = "no-success"
 	Local              Kind = "local-mode"
 	Streaming          Kind = "streaming"
-	MixedGPUs          Kind = "mixed-gpus"
+	InDoubt            Kind = "in-doubt"
 	MixedJob           Kind = "mixed-job"
 	MixedExecutors     Kind = "mixed-executors"
 	DiskBound          Kind = "disk-bound"

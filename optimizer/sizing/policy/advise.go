@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
-	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/internal/calc"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/params"
@@ -104,8 +103,6 @@ func (p *Planner) improve(candidates []model.Configuration) Advice {
 		return advise(None, now, finding.New(finding.NoSuccess))
 	case j.Obstacle().Exists():
 		return advise(None, now, j.Obstacle().Finding())
-	case history.FindMixedGPUs(history.Plain(j.Counted)) != "":
-		return advise(None, now, finding.New(finding.MixedGPUs).With("The job's runs mix several models of GPU. "+history.MixedGPUsRemedy))
 	}
 	if r, found := p.replaceOutgrown(candidates); found {
 		return p.adviseReplacement(r)

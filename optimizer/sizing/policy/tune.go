@@ -43,6 +43,10 @@ type Guard struct {
 	Rerun bool
 	// CannotRepeat is true if nothing repeats a failed run, so that a failed trial would cost the job its output.
 	CannotRepeat bool
+	// InDoubt is true if the job's runtimes may be false. It then makes no trial, and has only its baseline and the
+	// Settled sizes, on which it has recently run for their own sake.
+	InDoubt bool
+	Settled []model.Configuration
 	// SuspectsPeak is true if the run may repeat a peak that was late a week ago.
 	SuspectsPeak bool
 	// Memory is true if executor memory is tuned. MaxMemoryBytes bounds an increase; 0 is the default.
@@ -148,7 +152,7 @@ func (t tuner) appraise() {
 	if t.holdsBaseline() {
 		d.Candidates = t.heldSizes()
 	}
-	d.Incumbent = t.incumbent(t.withinBounds(d.Candidates), t.pricedMisses())
+	d.Incumbent = t.incumbent(t.trusted(t.withinBounds(d.Candidates)), t.pricedMisses())
 	if usd := t.forecasts.CostUSD(own); usd != nil && t.guard.BudgetUSD > 0 {
 		d.Budget = t.guard.BudgetUSD / *usd
 	}
@@ -172,6 +176,13 @@ func (t tuner) applicable(c model.Configuration) bool {
 // withinBounds applies the bounds, which only restrict. The baseline is always allowed.
 func (t tuner) withinBounds(candidates []model.Configuration) []model.Configuration {
 	return calc.Filter(candidates, func(c model.Configuration) bool { return c == t.job.Own() || t.permits(c) })
+}
+
+// trusted returns the candidates that may become the incumbent.
+func (t tuner) trusted(candidates []model.Configuration) []model.Configuration {
+	return calc.Filter(candidates, func(c model.Configuration) bool {
+		return !t.guard.InDoubt || c == t.job.Own() || slices.Contains(t.guard.Settled, c)
+	})
 }
 
 // permits reports whether both the bounds and the goal allow a configuration.
@@ -203,6 +214,8 @@ func (t tuner) decide(obstacle string) {
 		t.run(baseline, search.TuningBaseline, "the run a week ago was unusually heavy and late, so this weekday may have a peak")
 	case g.Paused:
 		t.run(d.Incumbent, search.TuningPaused, "tuning is paused")
+	case g.InDoubt:
+		t.run(d.Incumbent, search.TuningSettled, "the job keeps its size while its runs are in doubt")
 	case t.holdsBaseline() && d.Incumbent == baseline:
 		t.run(baseline, search.TuningSettled, t.whyHeld())
 	case g.Rerun:
@@ -289,7 +302,7 @@ func (t tuner) unseenInput() bool {
 
 // confirmedSaving returns the incumbent's saving, or 0 until the baseline and the size are certain.
 func (t tuner) confirmedSaving() float64 {
-	if t.guard.BaselineEnlarged {
+	if t.guard.BaselineEnlarged || t.guard.InDoubt {
 		return 0
 	}
 	controls, _ := t.job.Controls()

@@ -90,11 +90,20 @@ class Recommendation:
     raw: Message = field(repr=False, compare=False)
 
     @property
+    def in_doubt(self) -> bool:
+        """Whether a doubt about the job's runs keeps it on the size that it has in production."""
+        return bool(self.raw.get("inDoubt"))
+
+    @property
     def best(self) -> Prediction:
         """The first prediction. It can miss a target that no candidate meets.
 
         A Slurm job without a search may have no predictions. This then describes its latest run.
+        While the job's runs are in doubt, this is the size that it has in production. If it has none,
+        this raises LookupError.
         """
+        if not self.predictions and self.in_doubt:
+            raise LookupError("the job's runs are in doubt, and it has no size in production; see karasu jobs confirm")
         if not self.predictions and "latest" in self.raw:
             return Prediction.from_json(self.raw["latest"])
         return self.predictions[0]

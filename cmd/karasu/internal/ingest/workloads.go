@@ -13,13 +13,14 @@ import (
 
 // WorkloadsCmd is the command karasu jobs.
 type WorkloadsCmd struct {
-	List   workloadsListCmd  `cmd:"" default:"withargs" help:"List jobs and their run counts (default)."`
-	Show   jobcmd.ShowCmd    `cmd:"" help:"Show a job's workloads, versions, search, tuning and publication."`
-	Set    jobcmd.SetCmd     `cmd:"" help:"Rename or relabel a job, or change which of its runs count."`
-	Delete jobcmd.DeleteCmd  `cmd:"" help:"Delete a job with its runs, search and tuning, and withdraw its records."`
-	Apply  workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
-	Split  workloadsSplitCmd `cmd:"" help:"Separate the programs and environments that are stored as one job."`
-	Names  workloadsNamesCmd `cmd:"" hidden:"" help:"List job names for shell completion."`
+	List    workloadsListCmd  `cmd:"" default:"withargs" help:"List jobs and their run counts (default)."`
+	Show    jobcmd.ShowCmd    `cmd:"" help:"Show a job's workloads, versions, search, tuning and publication."`
+	Set     jobcmd.SetCmd     `cmd:"" help:"Rename or relabel a job, or change which of its runs count."`
+	Confirm jobcmd.ConfirmCmd `cmd:"" help:"Let a job's doubted runs decide its size, without publishing them."`
+	Delete  jobcmd.DeleteCmd  `cmd:"" help:"Delete a job with its runs, search and tuning, and withdraw its records."`
+	Apply   workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
+	Split   workloadsSplitCmd `cmd:"" help:"Separate the programs and environments that are stored as one job."`
+	Names   workloadsNamesCmd `cmd:"" hidden:"" help:"List job names for shell completion."`
 }
 
 type workloadsNamesCmd struct{}

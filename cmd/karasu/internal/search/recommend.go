@@ -84,7 +84,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	a.NotePrices(report.Answered(settings, res.Msg), res.Msg.GetPredictions()...)
+	a.NotePrices(report.Answered(settings, res.Msg), report.Suggesting(res.Msg).GetPredictions()...)
 	if err := c.writeSVG(a, w, res.Msg); err != nil {
 		return err
 	}
@@ -98,13 +98,19 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		return c.printDefinition(a, client, settings, res.Msg, definition)
 	}
 	if c.Format != "text" {
+		if err := c.checkSizeToKeep(a, res.Msg); err != nil {
+			return err
+		}
 		return c.printFormat(a, settings, res.Msg)
 	}
 	c.noteOtherSize(a, res.Msg)
-	measured := c.measuredGPUs(a, settings, res.Msg)
+	measured := c.measuredGPUs(a, settings, report.Suggesting(res.Msg))
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
 		report.PrintComparison(w, settings, res.Msg, measured)
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)
+		if res.Msg.GetInDoubt() { // the rest would argue for a size
+			return
+		}
 		chart.PrintTradeOff(w, res.Msg)
 		if c.Explain {
 			comparedCosts := res.Msg.GetAnalysis() != nil || len(res.Msg.GetRuledOut()) > 0
@@ -128,9 +134,9 @@ func (c RecommendCmd) writeSVG(a *cmdutil.App, w *karasuv1.Workload, r *karasuv1
 	}
 	name, curve := cmp.Or(c.Job, c.Algorithm), r.GetScaling()
 	if curve == nil {
-		return chart.WriteTradeOffSVG(c.SVG, name, r)
+		return chart.WriteTradeOffSVG(c.SVG, name, report.Suggesting(r))
 	}
-	if r.GetNeverCompleted() {
+	if r.GetNeverCompleted() || r.GetInDoubt() {
 		curve = chart.WithoutAnswer(curve)
 	}
 	infrastructure, err := newjob.InfrastructureOf(a, c.Job, w.GetInfrastructure())

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -31,6 +32,9 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 		read.Reason = cmp.Or(read.GetReason(), "the job's machine type is unknown; import its logs with --machine-type")
 	}
 	read.Reason = cmp.Or(mixedJob(r), whyNoSize(r), read.GetReason())
+	if r.GetInDoubt() {
+		read.Reason = cmp.Or(read.GetReason(), rationale.Doubtful.Clause())
+	}
 	present = cmp.Or(present, own) // a pool or a variable does not state it
 	if read.GetReason() == "" && own != "" && own != present {
 		a.Note("the definition states %s, but the job runs on %s; check that it belongs to this job", report.Clean(present), report.Clean(own))

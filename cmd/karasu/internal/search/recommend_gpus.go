@@ -44,6 +44,7 @@ func (c RecommendCmd) measuredGPUs(a *cmdutil.App, settings *karasuv1.SearchSett
 			a.Note("some measured GPUs are not listed: %v", err)
 			break
 		}
+		r = report.Suggesting(r)
 	}
 	return measured
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -40,7 +41,7 @@ func (c RecommendCmd) searched(a *cmdutil.App, r *karasuv1.RecommendResponse) (w
 // concernsSearch reports whether production may get another size than an answer because of the job's search.
 func (c RecommendCmd) concernsSearch(searched wrapper.Searched, r *karasuv1.RecommendResponse) bool {
 	isOfSearch := r.GetSearchResult() || r.GetScaling() != nil || r.GetProduction().GetOverrides()
-	return c.Job != "" && (searched.IsKnown() || isOfSearch)
+	return c.Job != "" && (searched.IsKnown() || isOfSearch && !r.GetInDoubt()) // for a job in doubt, the daemon has decided
 }
 
 // handed returns the recommended size, which may be nil, and what production gets of it.
@@ -63,6 +64,21 @@ func (c RecommendCmd) handed(a *cmdutil.App, searched wrapper.Searched, r *karas
 	return answer, searched.HandOver(answer, res.GetState(), r.GetDoubts())
 }
 
+// checkSizeToKeep returns an error for a job in doubt that has no size in production, not even in its script.
+func (c RecommendCmd) checkSizeToKeep(a *cmdutil.App, r *karasuv1.RecommendResponse) error {
+	if !r.GetInDoubt() || len(r.GetPredictions()) > 0 {
+		return nil
+	}
+	searched, err := c.searched(a, r)
+	if err != nil {
+		return err
+	}
+	if _, handed := c.handed(a, searched, r); handed.Size != nil {
+		return nil
+	}
+	return fmt.Errorf("no size is printed, because %s and it has none in production; if they are right: %s", rationale.Doubtful.Clause(), report.ConfirmCommand(c.Job))
+}
+
 // handOver replaces the answer for a job that was searched by what production may get of it.
 func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) (isReplaced bool) {
 	answer, handed := c.handed(a, searched, r)
@@ -75,14 +91,14 @@ func (c RecommendCmd) handOver(a *cmdutil.App, searched wrapper.Searched, r *kar
 	if searched.IsEdited() {
 		a.Note("%s", wrapper.EditedWarning)
 	}
-	if handed.Objection != "" {
+	if handed.Objection != "" && handed.Size != nil {
 		kept := "the size in its script"
 		if handed.IsBaseline {
 			kept = "its baseline"
 		}
 		hint := "; repeat karasu search run to see why"
 		switch {
-		case handed.WasLost(): // its note says what to do
+		case handed.WasLost(), handed.IsInDoubt(): // its note says what to do
 			hint = ""
 		case handed.HasDeparted():
 			hint = wrapper.DepartedHint

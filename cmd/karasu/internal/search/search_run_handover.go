@@ -100,3 +100,25 @@ func (out *conclusion) printMove(w *bytes.Buffer) {
 		fmt.Fprintf(w, "karasu run keeps the job's own size. To move it to this result:\n  %s\n", shellLine(out.production))
 	}
 }
+
+// withhold replaces the best size of a job in doubt by the one that it keeps, if any.
+func (out *conclusion) withhold(launcher *wrapper.Launcher, r trials.Result) {
+	out.Suggested, out.Best, out.Applied, out.Command, out.BestCost, out.BillingHours = out.Best, "", "", nil, 0, nil
+	if kept := out.handed.Size; kept != nil {
+		out.Best, out.Applied, out.Command = report.Configuration(kept), report.Configuration(kept), launcher.Command(kept)
+		out.BestCost, _ = measuredCost(r, kept)
+	}
+}
+
+// printWithheld names the size that the trials of a job in doubt suggest, and the one that it keeps.
+func (out *conclusion) printWithheld(w *bytes.Buffer) {
+	fmt.Fprintf(w, "The best measured size is %s, but it is in doubt.", out.Suggested)
+	switch {
+	case out.Best == "":
+		fmt.Fprintln(w, " No size is recommended.")
+	case out.handed.IsBaseline:
+		fmt.Fprintf(w, "\nkarasu run and recommend --format keep the job's baseline, %s.\n", out.Best)
+	default:
+		fmt.Fprintf(w, "\nkarasu run and recommend --format keep the script's own size, %s.\n", out.Best)
+	}
+}

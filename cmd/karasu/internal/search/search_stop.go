@@ -42,6 +42,10 @@ func (c searchStopCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) {
+		if state := res.GetState(); state.GetInDoubt() {
+			fmt.Fprintln(w, report.InDoubtHeadline(report.ProductionConfiguration(state.GetProduction()), best))
+			return
+		}
 		fmt.Fprintf(w, "The result of the search is %s.\n", report.Configuration(best))
 		report.PrintReservations(w, res.GetState())
 	})

@@ -25,19 +25,35 @@ import (
 // ErrIncompleteOutput means that the job's output may have been damaged by a trial, and has not been written again.
 var ErrIncompleteOutput = errors.New("the job's output may be incomplete")
 
-// owesClosingRun reports whether the job's output is that of a run which did not complete.
-func (r *Runner) owesClosingRun() bool {
+// ClosingCause says why a closing run is needed, in words that can follow "because".
+type ClosingCause string
+
+// The causes.
+const (
+	LastDidNotComplete ClosingCause = "the last trial did not complete"
+	LastIsInDoubt      ClosingCause = "the last trial is in doubt"
+)
+
+// lastWriters returns the runs that may have written the job's output last. Of those that ended while no command
+// was watching, any may have. There are none if each trial has its own output.
+func (r *Runner) lastWriters() []*trial {
 	if hasOwnOutput := r.Short != nil || r.Launch.Launcher.NamesTrial(); hasOwnOutput {
-		return false
+		return nil
 	}
 	ran := slices.DeleteFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool { return t.SeenEnded.IsZero() || r.neverRan(t) })
 	if len(ran) == 0 {
-		return false
+		return nil
 	}
 	last := slices.MaxFunc(ran, func(a, b *trial) int { return a.SeenEnded.Compare(b.SeenEnded) }).SeenEnded
-	// Of the trials that ended while no command was watching, any may have been the last.
-	endedLastInVain := func(t *trial) bool { return t.SeenEnded.Equal(last) && !t.hasCompleted() }
-	return slices.ContainsFunc(ran, endedLastInVain)
+	return slices.DeleteFunc(ran, func(t *trial) bool { return !t.SeenEnded.Equal(last) })
+}
+
+// describeOutput notes in a result which run has written the job's output.
+func (r *Runner) describeOutput(result *Result) {
+	for _, t := range r.lastWriters() {
+		result.LastRanOn = wire.FromConfiguration(t.Configuration)
+		result.IsOutputIncomplete = result.IsOutputIncomplete || !t.hasCompleted()
+	}
 }
 
 // neverRan reports whether a trial cannot have touched the job's files.
@@ -52,13 +68,13 @@ func (t *trial) hasCompleted() bool {
 
 // Close makes the closing run of a search that has a result, and adds it to that. size is the one that production gets, and
 // may be nil. The error wraps [ErrIncompleteOutput]. It is nil after a signal, which the result then has.
-func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Configuration) error {
+func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Configuration, cause ClosingCause) error {
 	ctx = context.WithoutCancel(ctx) // an interrupted run is still recorded
 	c := configuration(result.Best.GetRun().GetConfiguration())
 	if wanted := configuration(size); size != nil && r.canApply(wanted, c) {
 		c = wanted
 	}
-	t, err := r.startClosing(ctx, c, result.Best)
+	t, err := r.startClosing(ctx, c, result.Best, cause)
 	if t != nil {
 		err = r.finishClosing(ctx, t)
 		result.ClosedOn, result.Killed, result.IsOutputIncomplete = c.String(), r.killedSizes(), !t.hasCompleted()
@@ -73,7 +89,7 @@ func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Confi
 		err = fmt.Errorf("the closing run on %s did not complete (%s)%s; %s to try it again", c, cmp.Or(t.ending.Note, string(t.ending.Kind)), seeOutput(t), r.Repeat)
 	}
 	if err != nil && result.IsOutputIncomplete {
-		return fmt.Errorf("%w, because the last trial did not complete and %w", ErrIncompleteOutput, err)
+		return fmt.Errorf("%w, because %s and %w", ErrIncompleteOutput, cause, err)
 	}
 	return err
 }
@@ -85,7 +101,7 @@ func (r *Runner) canApply(size, other model.Configuration) bool {
 }
 
 // startClosing returns nil after an error or a signal.
-func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *karasuv1.SearchStep) (_ *trial, err error) {
+func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *karasuv1.SearchStep, cause ClosingCause) (_ *trial, err error) {
 	t := &trial{notes: notes{Phase: claimed, IsClosing: true, Command: r.command, Configuration: c}}
 	if t.Estimate, err = r.estimateClosing(ctx, c, best); err != nil {
 		return nil, fmt.Errorf("no closing run could be started: %w", err)
@@ -97,7 +113,7 @@ func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *
 		return nil, nil
 	}
 	launch := r.closingLaunch(t)
-	r.Starting(fmt.Sprintf("closing run: %s, because the last trial did not complete and may have left the job's output incomplete", c))
+	r.Starting(fmt.Sprintf("closing run: %s, because %s and may have left the job's output incomplete", c, cause))
 	if t.Trial, err = r.Journal.Add(t.notes); err == nil {
 		err = t.Start(ctx, launch)
 	}

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -20,6 +22,8 @@ func (r *Runner) controlSize() *karasuv1.Configuration {
 	switch failed := r.failuresWithoutSuccess(); {
 	case r.suspectsCrash() && !r.hasControls():
 		size = r.nearestToOwn(r.isUntried)
+	case r.awaitsOwnSize():
+		size = configuration(r.Baseline)
 	case r.isStudy() && len(failed) == maxFailedTrials-1:
 		wanted := failed[len(failed)-1].Configuration
 		wanted.ScaleOut *= 2
@@ -32,6 +36,15 @@ func (r *Runner) controlSize() *karasuv1.Configuration {
 		return nil
 	}
 	return wire.FromConfiguration(size)
+}
+
+// awaitsOwnSize reports whether a search would end in doubt, although a run on its baseline could show that the job merely does not scale.
+func (r *Runner) awaitsOwnSize() bool {
+	mayBeExempt := func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" && len(d.GetExemptSizes()) > 0 }
+	next := r.state.GetNext()
+	isLastChance := next.GetStop() || proto.Equal(next.GetPrediction().GetConfiguration(), r.Baseline) // the daemon has taken up the control
+	wouldEndInDoubt := r.state.GetInDoubt() && isLastChance && slices.ContainsFunc(r.state.GetDoubts(), mayBeExempt)
+	return wouldEndInDoubt && !r.isStudy() && r.isUntried(configuration(r.Baseline))
 }
 
 // failuresWithoutSuccess returns the failed trials of a job that has never completed, smallest first.

@@ -129,6 +129,8 @@ type Result struct {
 	ClosedOn string
 	// IsOutputIncomplete is true if the job's output is still that of a run which did not complete.
 	IsOutputIncomplete bool
+	// LastRanOn is the size of the run that has written that output, or nil if there is none.
+	LastRanOn *karasuv1.Configuration
 }
 
 // Runner runs the trials of one search. It is not safe for concurrent use.
@@ -255,7 +257,8 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
 	result.Unit, result.Rates = r.Unit(), r.rates()
-	result.Lacking, result.Killed, result.IsOutputIncomplete = r.lackingTypes(), r.killedSizes(), r.owesClosingRun()
+	result.Lacking, result.Killed = r.lackingTypes(), r.killedSizes()
+	r.describeOutput(&result)
 	if result.End == CostLimit {
 		result.End = r.costLimit()
 	}

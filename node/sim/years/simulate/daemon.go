@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/node/runs/importer"
@@ -86,6 +87,7 @@ func (d *daemon) Restart(ctx context.Context) (err error) {
 		Organisation: "acme", Self: func() commons.Writer { return commons.Writer{} }, Runs: jobs.Share(d.db), Commons: d.received, RuntimeModels: d.received,
 		Catalog: catalog.Builtin(), Lookup: lookup, Pseudonyms: share.NewPseudonymizer(make([]byte, 32)),
 		Join: func(context.Context, model.Topic) {}, Now: func() time.Time { return d.now },
+		Doubts: sharing.NewChecker(d.db, catalog.Builtin()).RaisedDoubts,
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,154 @@
+package sharing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/runs/doubt"
+	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
+)
+
+// Checker applies the rules of package doubt to stored runs. It knows nothing of their owner's decisions.
+type Checker struct {
+	private *private.DB
+	labels  labels.Rule
+	judge   jobs.Judge
+	lookup  share.MachineLookup
+}
+
+// NewChecker returns a checker for a store without a [Service], as in a simulation.
+func NewChecker(db *private.DB, machines *catalog.Catalog) Checker {
+	return Checker{private: db, judge: jobs.Judge{Loader: jobs.LoaderOf(db), Catalog: machines}, lookup: MachineLookup(machines)}
+}
+
+// RaisedDoubts is [Service.OwnDoubts] for a job whose owner has confirmed nothing.
+func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.Doubt, _ error) {
+	workloads, err := c.private.SelectWorkloads(ctx, private.Filter{Job: job})
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range workloads {
+		checked, _, err := c.checkStored(ctx, w.Workload)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, checked.messages(w.Workload)...)
+	}
+	return out, nil
+}
+
+func (v verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
+	for _, d := range v.Doubts {
+		m := doubtMessage(w, d)
+		m.ExemptSizes = v.Exempt.From(d.Kind)
+		out = append(out, m)
+	}
+	return out
+}
+
+// verdict is what the present rules say about some runs of one workload.
+type verdict struct {
+	Doubts []doubt.Doubt
+	Exempt doubt.Exemptions
+	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
+	Curve *share.Curve
+}
+
+// runsOf returns the runs of a workload, and those of them that its records are based on.
+func (c Checker) runsOf(ctx context.Context, w model.Workload) (stored, counted []model.Run, err error) {
+	return c.judge.Stored(ctx, w)
+}
+
+// checkStored judges a stored workload, and returns the runs that count.
+func (c Checker) checkStored(ctx context.Context, w model.Workload) (v verdict, counted []model.Run, _ error) {
+	stored, counted, err := c.runsOf(ctx, w)
+	if err != nil {
+		return v, nil, err
+	}
+	v = c.check(ctx, counted)
+	if len(v.Doubts) > 0 || len(counted) == len(stored) {
+		return v, counted, nil
+	}
+	trials := slices.DeleteFunc(stored, func(r model.Run) bool { return !r.Trial })
+	verdicts, err := c.judge.Verdicts(ctx, trials)
+	for i, why := range verdicts {
+		if why == history.TooSlow && len(v.Doubts) == 0 {
+			v.Doubts = doubt.OfSlowTrial(&trials[i], counted)
+		}
+	}
+	return v, counted, err
+}
+
+// check judges the runs of one workload by the curve that would be published of them.
+func (c Checker) check(ctx context.Context, runs []model.Run) (v verdict) {
+	main := history.OneCurve(runs)
+	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
+	named := doubt.NamedGPUsOf(main)
+	if !hasSeveralScaleOuts(main) && !c.hasSeveralGPUModels(main, named) {
+		return v
+	}
+	measured := share.GroupRuns(main)[0].Measure(c.lookup)
+	if hasSeveralScaleOuts(main) {
+		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, c.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
+	}
+	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat { // that includes a rise
+		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
+	}
+	v.Doubts = append(v.Doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
+	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)
+	if len(main) == len(runs) {
+		v.Curve = &measured.Curve
+	}
+	return v
+}
+
+func hasSeveralScaleOuts(runs []model.Run) bool {
+	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
+}
+
+func (c Checker) hasSeveralGPUModels(runs []model.Run, named doubt.NamedGPUs) bool {
+	models := map[string]bool{}
+	for machineType := range named {
+		listed, _, _ := c.lookup(runs[0].Workload.Infrastructure, machineType)
+		models[named.ModelOf(machineType, listed)] = true
+	}
+	delete(models, "")
+	return len(models) > 1
+}
+
+// judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.
+func (c Checker) judgeCurves(ctx context.Context, style model.Style, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
+	doubts := doubt.OfCurve(summarised, style)
+	for _, ofFit := range doubt.OfCurve(fitted, style) {
+		if !slices.ContainsFunc(doubts, func(d doubt.Doubt) bool { return d.Kind == ofFit.Kind }) {
+			doubts = append(doubts, ofFit)
+		}
+	}
+	isExplained := func(d doubt.Doubt) bool { return d.Kind == doubt.Flat && c.isOversized(ctx, runs) }
+	return slices.DeleteFunc(doubts, isExplained)
+}
+
+// maxReadLogs bounds the runs for which a log is looked for.
+const maxReadLogs = 20
+
+// isOversized reports whether the latest log of a workload's largest size explains a flat curve.
+func (c Checker) isOversized(ctx context.Context, runs []model.Run) bool {
+	logged := slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return r.Origin == "" || r.Outcome != model.OK })
+	slices.SortFunc(logged, func(a, b model.Run) int {
+		return cmp.Or(cmp.Compare(b.Configuration.ScaleOut, a.Configuration.ScaleOut), b.Start.Compare(a.Start))
+	})
+	for _, r := range logged[:min(len(logged), maxReadLogs)] {
+		if stored, err := c.private.GetExecution(ctx, r.ID()); err == nil { // a reported run has an origin, but no log
+			return doubt.ExplainsFlatCurve(&stored.Execution)
+		}
+	}
+	return false
+}

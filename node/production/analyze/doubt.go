@@ -1,0 +1,64 @@
+package analyze
+
+import (
+	"context"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor/advice"
+	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/rationale"
+	"github.com/karasu-project/karasu/optimizer/sizing"
+	"github.com/karasu-project/karasu/optimizer/sizing/finding"
+	"github.com/karasu-project/karasu/optimizer/sizing/followup"
+	"github.com/karasu-project/karasu/optimizer/sizing/policy"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// keptSizes has the jobs in doubt, each with its size in production or nil.
+type keptSizes map[string]*karasuv1.ProductionSize
+
+// standing is what the doubts say about one job.
+type standing struct {
+	isInDoubt bool
+	// kept is zero if the job has no size in production.
+	kept model.Configuration
+}
+
+func (k keptSizes) of(job string) standing {
+	size, isInDoubt := k[job]
+	return standing{isInDoubt, model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}}
+}
+
+func (s *Service) keptSizes(ctx context.Context, job string) (keptSizes, error) {
+	if s.KeptSizes == nil {
+		return nil, nil
+	}
+	return s.KeptSizes(ctx, job)
+}
+
+// restsOnFailures reports whether advice follows from failed runs, which no doubt concerns.
+func restsOnFailures(j *sizing.Assessment, a policy.Advice) bool {
+	return j.Runs() == 0 || a.Action == policy.AddMemory || j.WhyTooSmall(j.Current()) != "" || j.WhyFailing() != ""
+}
+
+// withhold analyzes a job in doubt. It keeps its size, and no saving is stated.
+func withhold(j *sizing.Assessment, suggested policy.Advice, runs []model.Run, kept model.Configuration) *analysis {
+	held := policy.Choice(j.Current())
+	if j.Tried(kept) > 0 {
+		held = policy.Choice(kept)
+	}
+	held.Action, held.Reason = policy.None, finding.New(finding.InDoubt)
+	for _, c := range j.FollowUp().Changes {
+		c.SavedUSD = nil
+	}
+	a := &analysis{JobAnalysis: advice.Analysis(j, held, runs), job: j, advice: held}
+	a.Advice.SavingUsd, a.Advice.MonthlySavingUsd, a.Advice.Backtest = 0, nil, nil
+	a.FollowUps = slices.DeleteFunc(a.GetFollowUps(), func(f *karasuv1.FollowUp) bool { return f.GetVerdict() == string(followup.Cheaper) })
+	a.Suggested = advice.Point(j, suggested.Size)
+	if kept != (model.Configuration{}) {
+		a.Production = handover.Decision{Baseline: handover.Baseline{Size: wire.FromConfiguration(kept)}, Origin: rationale.Kept, Objection: rationale.Doubtful}.Message()
+	}
+	return a
+}

@@ -1,0 +1,59 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/karasu-project/karasu/node/runs/rationale"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// IsInDoubt reports whether an analysis withholds its advice because of a doubt.
+func IsInDoubt(j *karasuv1.JobAnalysis) bool {
+	return FindingKind(j.GetAdvice().GetReason().GetKind()) == FindingInDoubt
+}
+
+// InDoubtHeadline says what a job in doubt keeps, and what its runs suggest. Either size may be nil.
+func InDoubtHeadline(kept, suggested *karasuv1.Configuration) string {
+	text := "No size is recommended"
+	if kept != nil {
+		text = "Keep " + Configuration(kept)
+	}
+	text += ", because " + rationale.Doubtful.Clause() + "."
+	if suggested != nil && !proto.Equal(suggested, kept) {
+		text += " They suggest " + Configuration(suggested) + "."
+	}
+	return Clean(text)
+}
+
+// Suggesting returns an answer with the ranking that its runs suggest, whether or not they are in doubt. It is for display only.
+func Suggesting(r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
+	if !r.GetInDoubt() {
+		return r
+	}
+	shown := proto.CloneOf(r)
+	shown.Predictions = shown.GetSuggested()
+	return shown
+}
+
+// printInDoubt prints the size that a job keeps, and then its measurements.
+func printInDoubt(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, measured []*karasuv1.Prediction) {
+	fmt.Fprintln(w, InDoubtHeadline(cmp.Or(r.GetPredictions()...).GetConfiguration(), cmp.Or(r.GetSuggested()...).GetConfiguration()))
+	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
+	fmt.Fprintln(w)
+	switch shown := Suggesting(r); {
+	case r.GetScaling() != nil:
+		PrintScaling(w, r.GetScaling(), r.GetScaling().GetPoints())
+	case len(measured) > 0 && r.GetLevelKnown():
+		shown.Latest, shown.Current = nil, nil // the table would compare with them
+		printMeasuredFirst(w, settings, shown, measured)
+	case len(shown.GetPredictions()) > 0:
+		printRanked(w, settings, shown, shown.GetPredictions(), nil)
+	}
+	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))
+}
