@@ -84,15 +84,9 @@ type Run struct {
 	// GPUModel is the model of GPU that the run's source names beside its machine type, or "". Several models at once
 	// are joined by "+", as in a100+v100. It is private, and no part of the ID.
 	GPUModel string
-	// SizeWithoutGPUs is the size in nodes or cores, such as 64xcore, of a run that has no machine type yet and counts its
-	// GPUs. It is zero if the run's source has no such size. It is private, and no part of the ID.
-	SizeWithoutGPUs Configuration
 	// Allocation is what the run had, if its Configuration is derived from that.
 	Allocation Allocation
 }
-
-// HasSizeWithoutGPUs reports whether [Run.SizeWithoutGPUs] is known.
-func (r Run) HasSizeWithoutGPUs() bool { return r.SizeWithoutGPUs != Configuration{} }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.
 func (r Run) MeanScaleOut() float64 {
@@ -137,11 +131,6 @@ func (r Run) Validate() error {
 	}
 	if err := cmp.Or(validateName("origin", r.Origin), r.Doubts.Validate(), validateName("GPU model", r.GPUModel)); err != nil {
 		return err
-	}
-	if r.HasSizeWithoutGPUs() {
-		if err := r.SizeWithoutGPUs.Validate(); err != nil {
-			return invalid("size without GPUs", "is not a size: %v", err)
-		}
 	}
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {
 		return invalid("held share", "must be between 0 and 1: %g", r.HeldShare)

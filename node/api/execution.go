@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/node/runs/importer"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
+	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -18,7 +19,7 @@ const maxImportID = 64
 
 // Importer is what the service asks of package importer.
 type Importer interface {
-	ImportRuns(ctx context.Context, runs []model.Run) (added, unchanged int, err error)
+	Import(ctx context.Context, in private.Import) (private.Imported, error)
 	ImportBatch(ctx context.Context, executions []model.Execution, h naming.Hints, batch importer.Batch) (*karasuv1.ImportExecutionsResponse, error)
 	// Execution takes an origin or the ID of a run.
 	Execution(ctx context.Context, origin, runID string) (*karasuv1.GetExecutionResponse, error)

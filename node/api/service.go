@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"connectrpc.com/connect"
 
@@ -11,6 +12,8 @@ import (
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/node/training/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -98,8 +101,31 @@ func (s *Service) ImportRuns(ctx context.Context, req *connect.Request[karasuv1.
 		}
 		runs = append(runs, run)
 	}
-	added, unchanged, err := s.Importer.ImportRuns(ctx, runs)
-	return reply(&karasuv1.ImportRunsResponse{Imported: uint32(added), Unchanged: uint32(unchanged)}, err)
+	in := private.Import{Runs: runs, Replace: req.Msg.GetReplace()}
+	if in.Replace && !MayChangeJobs(ctx) {
+		return nil, connect.NewError(connect.CodePermissionDenied, errors.New("replacing runs needs a token with the scope admin"))
+	}
+	for _, m := range req.Msg.GetInterrupted() {
+		start, err := wire.ToTime("start", m.GetStartUnixMillis())
+		if err != nil {
+			return nil, err
+		}
+		attempt := allocation.AttemptOf(&model.Run{Start: start, RuntimeSeconds: m.GetRuntimeSeconds()})
+		attempt.Ending = allocation.Interrupted
+		in.Interrupted = append(in.Interrupted, allocation.Interruption{Job: m.GetJob(), JobID: m.GetJobId(), Attempt: attempt})
+	}
+	done, err := s.Importer.Import(ctx, in)
+	out := &karasuv1.ImportRunsResponse{
+		Imported: uint32(done.Added), Unchanged: uint32(done.Unchanged), Restarted: uint32(done.Restarted), Demoted: uint32(done.Demoted),
+	}
+	for _, c := range done.Corrections {
+		if MayChangeJobs(ctx) {
+			out.Corrections = append(out.Corrections, &karasuv1.RunCorrection{Stored: wire.FromRun(c.Stored), Imported: wire.FromRun(c.Row), Replaced: c.IsApplied})
+		} else {
+			out.Unchanged++
+		}
+	}
+	return reply(out, err)
 }
 
 // ListRuns implements the service.

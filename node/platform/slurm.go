@@ -12,7 +12,10 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-const threadsAdvice = "the job must take its number of threads from $SLURM_CPUS_PER_TASK, and not fix it"
+const (
+	threadsAdvice = "the job must take its number of threads from $SLURM_CPUS_PER_TASK, and not fix it"
+	tasksAdvice   = "the job must state its tasks per node, because a fixed --ntasks does not grow with --nodes"
+)
 
 // sbatch returns options for sbatch, srun or salloc.
 func (p *Plan) sbatch() (string, error) {
@@ -26,7 +29,7 @@ func (p *Plan) sbatch() (string, error) {
 		}
 	}
 	options := fmt.Sprintf("--nodes=%d", c.GetScaleOut())
-	advice := "the job must state its tasks per node, because a fixed --ntasks does not grow with --nodes"
+	advice := tasksAdvice
 	m, err := p.machines.Lookup(p.Infrastructure, c.GetMachineType())
 	node := cmp.Or(m.Name, c.GetMachineType())
 	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -63,6 +64,8 @@ type noise struct {
 	published map[slot]*commons.Record
 	// inherited holds draws that are published but not in the ledger, by the id of their median.
 	inherited map[string]noiseDraw
+	// firstSizes has the names under which the sizes of the present workload got their noise, if those differ.
+	firstSizes map[model.Configuration]model.Configuration
 }
 
 // median is a median log runtime in multiples of [LogStep].
@@ -80,7 +83,7 @@ func (n noise) median(logRuntime float64, labels ...string) median {
 func logSteps(logRuntime float64) int { return int(math.Round(logRuntime / LogStep)) }
 
 func (n noise) pointMedian(s model.Summary, pt model.Point) median {
-	return n.median(s.Level+pt.LogRuntime, s.Pseudonym, pt.Configuration.String())
+	return n.median(s.Level+pt.LogRuntime, s.Pseudonym, cmp.Or(n.firstSizes[pt.Configuration], pt.Configuration).String())
 }
 
 // summaryMedians returns one median for each point that has a runtime.

@@ -179,3 +179,31 @@ func TestUncountedNoiseIsLogged(t *testing.T) {
 		t.Errorf("logged %d times:\n%s", n, p.log.String())
 	}
 }
+
+// Two draws for the same runs could be averaged.
+func TestASizeKeepsItsNoiseInAnotherUnit(t *testing.T) {
+	published := func(machineType string, perNode int, first map[model.Configuration]model.Configuration) (logRuntimes []float64) {
+		p := newPublisher(t)
+		p.Policy.Epsilon, p.Policy.Mode = 5, share.Summaries
+		p.Pseudonyms = p.Pseudonyms.Respelling(func(string) map[model.Configuration]model.Configuration { return first })
+		var runs []model.Run
+		for _, nodes := range []int{1, 2, 4} {
+			runs = append(runs, run(machineType, nodes*perNode, 3000/float64(nodes), model.OK))
+		}
+		for _, point := range summaryIn(t, p.refresh(t, runs)[0]).Points {
+			logRuntimes = append(logRuntimes, point.LogRuntime)
+		}
+		return logRuntimes
+	}
+	first := map[model.Configuration]model.Configuration{}
+	for _, nodes := range []int{1, 2, 4} {
+		first[model.Configuration{MachineType: "m4.large", ScaleOut: 2 * nodes}] = model.Configuration{MachineType: "m4.xlarge", ScaleOut: nodes}
+	}
+	before := published("m4.xlarge", 1, nil)
+	if after := published("m4.large", 2, first); !slices.Equal(after, before) {
+		t.Errorf("published %v in the new unit, and %v in the old one", after, before)
+	}
+	if slices.Equal(published("m4.large", 2, nil), before) {
+		t.Error("other sizes have the same noise")
+	}
+}

@@ -39,6 +39,8 @@ type Pseudonymizer struct {
 	inherited func(model.Workload) string
 	// declared may be nil.
 	declared DeclaredNames
+	// firstSizes may be nil.
+	firstSizes func(job string) map[model.Configuration]model.Configuration
 }
 
 // DeclaredNames knows which of its own machine types an organisation has declared public. A catalog implements it.
@@ -64,6 +66,31 @@ func (p Pseudonymizer) Inheriting(inherited func(model.Workload) string) Pseudon
 func (p Pseudonymizer) Declaring(names DeclaredNames) Pseudonymizer {
 	p.declared = names
 	return p
+}
+
+// Respelling returns a Pseudonymizer with which a size that has changed its unit keeps its noise. firstSizes has the
+// first name of each such size. A new draw for the same runs could be averaged with the published one.
+func (p Pseudonymizer) Respelling(firstSizes func(job string) map[model.Configuration]model.Configuration) Pseudonymizer {
+	p.firstSizes = firstSizes
+	return p
+}
+
+// firstPublished returns the first sizes of a workload with the names that its summary has for their machine types.
+func (p Pseudonymizer) firstPublished(w model.Workload, lookup MachineLookup) map[model.Configuration]model.Configuration {
+	if p.firstSizes == nil {
+		return nil
+	}
+	published := func(size model.Configuration) model.Configuration {
+		if _, isPublic, _ := lookup(w.Infrastructure, size.MachineType); !isPublic {
+			size.MachineType = p.machine(size.MachineType)
+		}
+		return size
+	}
+	out := map[model.Configuration]model.Configuration{}
+	for size, first := range p.firstSizes(w.Job) {
+		out[published(size)] = published(first)
+	}
+	return out
 }
 
 // publicName returns the name of a machine type if it is declared public, and otherwise "".

@@ -54,7 +54,7 @@ func (c *slurmCommand) sizeOfAllocation(got *slurm.Record) (machineType string, 
 	}
 	// A later search would keep whole nodes as the unit, although the script may be unable to reach a second one.
 	hasGPUsOfOneNode := got.GPUs > 0 && got.Nodes == 1
-	if slurm.Fills(partOf(got.Nodes), node) && !hasGPUsOfOneNode {
+	if partOf(got.Nodes).Fills(node.VCPUs, node.GPUs) && !hasGPUsOfOneNode {
 		return node.Name, got.Nodes
 	}
 	size = got.Nodes

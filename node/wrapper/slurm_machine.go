@@ -25,7 +25,7 @@ func (s *sizing) place(node catalog.Partition, unit catalog.Part) {
 	case node.VCPUs == 0:
 		s.MachineType = slurm.KindName(node.Name, unit.CPUs, unit.GPUs)
 		s.Layout.CPUs, s.Layout.GPUs = unit.CPUs, unit.GPUs
-	case s.Layout.Unit == slurm.Node && slurm.Fills(unit, node):
+	case s.Layout.Unit == slurm.Node && unit.Fills(node.VCPUs, node.GPUs):
 	case unit.CPUs > 0 && unit.PerNode(node.VCPUs, node.GPUs) > 0: // otherwise the job will get other nodes
 		s.MachineType = unit.MachineType()
 	}

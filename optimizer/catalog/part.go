@@ -68,6 +68,17 @@ func (p Part) PerNode(cpus, gpus int) int {
 	return min(cpus/p.CPUs, gpus/p.GPUs)
 }
 
+// wholeShare is the share of a node's CPUs from which a job counts as having the node. Some are often left to the system.
+const wholeShare = 0.75
+
+// Fills reports whether the part counts as the whole of a node with some CPUs and GPUs. A part with GPUs is measured by those.
+func (p Part) Fills(cpus, gpus int) bool {
+	if p.GPUs > 0 {
+		return p.GPUs >= gpus
+	}
+	return float64(p.CPUs) >= wholeShare*float64(cpus)
+}
+
 // part generates the machine type of a part. It has the node's memory, price and power in proportion to
 // its share of the CPUs, or of the GPUs if that is larger.
 func (c *Catalog) part(infrastructure, name string) (MachineType, bool) {

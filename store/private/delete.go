@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,8 +35,9 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 	if len(ids) > MaxBatch {
 		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrBatchTooLarge, len(ids), MaxBatch)
 	}
+	jobs := map[string]bool{}
 	err = d.update(func(t *indexTxn) error {
-		gone, jobs := make(map[string]bool, len(ids)), map[string]bool{}
+		gone := make(map[string]bool, len(ids))
 		for _, id := range ids {
 			raw, err := findID(t.Txn, id)
 			if err != nil {
@@ -66,7 +68,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 	if runs > 0 {
 		d.kv.Notify()
 	}
-	return runs, searches, nil
+	return runs, searches, d.resizeJobs(ctx, slices.Collect(maps.Keys(jobs))...)
 }
 
 // findID returns the only ID, of a run or an execution, that begins with the digits.

@@ -6,7 +6,11 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // indexCheck compares indexes, counts and statistics with the runs and executions, before,
@@ -37,7 +41,8 @@ func (c *indexCheck) pair(r *Report, key, value []byte, found bool) {
 		return
 	}
 	delete(c.open, string(key))
-	if other.checksum != sum {
+	// Whether a run is too large to be copied into the index depends on the encoding in which it was stored.
+	if lacksCopy := key[0] == byWorkloadPrefix && (sum == 0 || other.checksum == 0); other.checksum != sum && !lacksCopy {
 		r.Problemf("run %x differs from its entry in index %q", key[max(0, len(key)-runIDSize):], key[:1])
 	}
 }
@@ -74,6 +79,8 @@ func (c *indexCheck) entry(r *Report, key, value []byte) {
 		c.state, err = decodeState(value)
 	case workloadPrefix:
 		err = c.workload(key, value)
+	case byWorkloadPrefix:
+		c.pair(r, key, reencoded(value), true)
 	case unmatchedPrefix:
 		c.unmatched++
 		fallthrough
@@ -83,6 +90,21 @@ func (c *indexCheck) entry(r *Report, key, value []byte) {
 	if err != nil {
 		r.Problemf("%v", err)
 	}
+}
+
+// reencoded returns the index's copy of a run as it would be written now, since stored runs may have fields that are
+// only read. A copy that is invalid is returned unchanged.
+func reencoded(inline []byte) []byte {
+	m := &karasuv1.Run{Workload: wire.FromWorkload(model.Workload{Infrastructure: model.Unlabelled, Framework: model.Unlabelled, Algorithm: model.Unlabelled})}
+	if err := (proto.UnmarshalOptions{Merge: true}).Unmarshal(inline, m); err != nil {
+		return inline
+	}
+	run, err := wire.ToRun(m)
+	if err != nil {
+		return inline
+	}
+	again, _ := inlineRun(run) // without it, the run is compared with nothing
+	return again
 }
 
 func (c *indexCheck) workload(key, value []byte) error {

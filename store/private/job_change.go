@@ -49,13 +49,16 @@ func (d *DB) DeleteJob(ctx context.Context, job string) error {
 	return d.finishDeletion(ctx, job)
 }
 
-// FinishChanges completes the moves and deletions that were interrupted.
+// FinishChanges completes the moves, deletions and changes of unit that were interrupted.
 func (d *DB) FinishChanges(ctx context.Context, pseudonyms Pseudonyms) (err error) {
 	for _, record := range d.jobs.changing() {
-		if record.GetPendingDeletion() {
+		switch {
+		case record.GetPendingDeletion():
 			err = errors.Join(err, d.finishDeletion(ctx, record.GetJob()))
-		} else {
+		case record.GetPendingMove() != nil:
 			err = errors.Join(err, d.finishMove(ctx, record.GetPendingMove(), pseudonyms))
+		default:
+			err = errors.Join(err, d.resizeJobs(ctx, record.GetJob()))
 		}
 	}
 	return err
@@ -113,5 +116,5 @@ func (d *DB) finishMove(ctx context.Context, m *karasuv1.StoredMove, pseudonyms 
 			return err
 		}
 	}
-	return nil
+	return d.resizeJobs(ctx, m.GetToJob())
 }

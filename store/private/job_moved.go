@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -21,26 +22,31 @@ func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
 	before, size := r.Workload, r.Configuration
 	r.Workload = movedWorkload(before, m)
 	if before.Infrastructure == m.GetFrom().GetInfrastructure() {
-		if m.GetIgnoresGpus() {
-			r.Configuration = cmp.Or(r.SizeWithoutGPUs, size)
+		r.Configuration.MachineType = movedMachineType(size.MachineType, m)
+		if named := m.GetNamedMachineType(); named != "" && r.Allocation.IsKnown() && isOnMovedNode(before, size, m) {
+			r.Configuration.MachineType, r.Allocation.Unit = named, ""
+			if catalog.IsPart(named) {
+				r.Allocation.Unit = allocation.UnitOf(named)
+			}
 		}
-		r.Configuration.MachineType = movedMachineType(r.Configuration.MachineType, m)
 	}
 	// The new machine type may name no model.
 	if catalog.IsStandInForGPU(before.Infrastructure, size.MachineType) && !catalog.IsStandInForGPU(r.Workload.Infrastructure, r.Configuration.MachineType) {
 		r.GPUModel = catalog.ModelOfStandIn(size.MachineType)
 	}
-	if !catalog.IsStandIn(r.Workload.Infrastructure, r.Configuration.MachineType) {
-		r.SizeWithoutGPUs = model.Configuration{}
-	}
 	switch {
-	case m.GetContradiction() != "" && r.Configuration != size:
+	case m.GetContradiction() != "" && r.Configuration != size && !r.Allocation.IsKnown():
 		// Confirming a table's reading would replace the run, and so end the contradiction.
 		r.Doubts = r.Doubts.Without(model.DoubtGuessedReading).With(model.ParseDoubt(m.GetContradiction()))
 	case r.Workload.Topic() != before.Topic() && len(r.Doubts) == 0:
 		r.Doubts = model.ParseDoubts(m.GetDoubt())
 	}
 	return r
+}
+
+// isOnMovedNode reports whether a run is on a stand-in, or on the node that a move replaces, in any unit.
+func isOnMovedNode(w model.Workload, size model.Configuration, m *karasuv1.StoredMove) bool {
+	return catalog.IsStandIn(w.Infrastructure, size.MachineType) || catalog.NodeOf(size.MachineType) == catalog.NodeOf(m.GetFrom().GetMachineType())
 }
 
 func replaced(value, from, to string) string {

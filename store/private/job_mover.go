@@ -30,7 +30,7 @@ func (m jobMover) moveRuns(t *indexTxn, runs []model.Run) error {
 			newIDs[oldID] = newID
 		}
 	}
-	return m.relinkTuning(t, newIDs)
+	return t.relinkTuning(m.move.GetFromJob(), newIDs)
 }
 
 // moveRun reads a run again, because an import may have changed it since it was listed. It returns the run's new ID.
@@ -67,11 +67,11 @@ func (m jobMover) handOverPseudonym(t *indexTxn, from, to model.Workload) {
 }
 
 // relinkTuning gives the entries of the job's ledger the new IDs of their runs.
-func (m jobMover) relinkTuning(t *indexTxn, newIDs map[string]string) error {
+func (t *indexTxn) relinkTuning(job string, newIDs map[string]string) error {
 	if len(newIDs) == 0 {
 		return nil
 	}
-	key, state := tuningKey(m.move.GetFromJob()), new(karasuv1.StoredTuning)
+	key, state := tuningKey(job), new(karasuv1.StoredTuning)
 	return t.rewrite(key, key, state, func() error {
 		for _, e := range state.GetStatus().GetHistory() {
 			e.StoredRunId = cmp.Or(newIDs[e.GetStoredRunId()], e.GetStoredRunId())
@@ -124,11 +124,12 @@ func (m jobMover) moveTuning(t *indexTxn) error {
 	return t.rewrite(tuningKey(m.move.GetFromJob()), tuningKey(m.move.GetToJob()), state, func() error { return moveMessage(state, m.move) })
 }
 
-// moveRecord also moves the job's approval, and ends the move.
+// moveRecord also moves the job's approval, and ends the move. Runs with an allocation then derive their sizes again.
 func (m jobMover) moveRecord(t *indexTxn) error {
 	from, to := m.move.GetFromJob(), m.move.GetToJob()
 	record := t.editRecord(from)
 	record.Job, record.PendingMove = to, nil
+	record.PendingSizes = record.GetAllocated()
 	if current := record.GetCurrent().GetWorkload(); current != nil {
 		moveFields(current, m.move)
 	}

@@ -98,12 +98,12 @@ func (j *jobTable) pseudonym(id workloadID) string {
 	return j.pseudonyms[id]
 }
 
-// changing returns the records of the jobs whose move or deletion has begun.
+// changing returns the records of the jobs whose move, deletion or change of unit has begun.
 func (j *jobTable) changing() (records []*karasuv1.StoredJob) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	for _, record := range j.records {
-		if isChanging(record) {
+		if isChanging(record) || record.GetPendingSizes() {
 			records = append(records, record)
 		}
 	}
@@ -196,8 +196,12 @@ func (t *indexTxn) storeRecord(name string, record *karasuv1.StoredJob) error {
 }
 
 // RunMark identifies a run within its job's record. Unlike its ID, it does not change with the job's name or labels.
+// That of a dump's run does not change with its size either.
 func RunMark(r *model.Run) uint64 {
 	text := fmt.Appendf(nil, "%d %.6g %d %d %.0f", r.Configuration.ScaleOut, r.RuntimeSeconds, r.Outcome, order(*r), r.Workload.InputBytes)
+	if r.Allocation.FromDump {
+		text = fmt.Appendf(nil, "%q %.0f %d", r.Allocation.JobID, r.RuntimeSeconds, order(*r))
+	}
 	sum := sha256.Sum256(text)
 	return binary.BigEndian.Uint64(sum[:])
 }

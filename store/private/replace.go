@@ -3,6 +3,7 @@ package private
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -15,6 +16,8 @@ type Replacement struct {
 	Runs []model.Run
 	// Loan applies to the first ID and the first run.
 	Loan Loan
+	// KeepsOld is true if the old runs stay stored, and only stop counting.
+	KeepsOld bool
 }
 
 // Replaced is the result of [DB.ReplaceRuns].
@@ -38,17 +41,21 @@ func (d *DB) ReplaceRuns(ctx context.Context, replacements []Replacement) (Repla
 		return Replaced{}, err
 	}
 	var done Replaced
+	var jobs []string
 	err = d.update(func(t *indexTxn) (err error) {
 		done, err = replaceRuns(t, clean)
+		for _, e := range t.changed {
+			jobs = append(jobs, e.names.Job)
+		}
 		return err
 	})
 	if err != nil {
 		return Replaced{}, err
 	}
-	if done.Deleted > 0 {
+	if len(jobs) > 0 {
 		d.kv.Notify()
 	}
-	return done, nil
+	return done, d.resizeJobs(ctx, slices.Compact(slices.Sorted(slices.Values(jobs)))...)
 }
 
 // validateReplacements returns the replacements with their runs normalised.
@@ -90,8 +97,25 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 			done.Kept = append(done.Kept, kept...)
 			continue
 		}
+		if r.KeepsOld {
+			if err := retire(t, found, r.Runs); err != nil {
+				return done, err
+			}
+			runs = append(runs, r.Runs...)
+			continue
+		}
 		if err := followReplacement(t, found, r); err != nil {
 			return done, err
+		}
+		for i := range r.Runs {
+			a := &r.Runs[i].Allocation
+			if !slices.Contains(r.IDs, a.RunID) { // a client cannot give a run the ID of another
+				a.RunID = ""
+			}
+			if a.IsKnown() {
+				record := t.editRecord(r.Runs[i].Workload.Job)
+				record.Allocated, record.PendingSizes = true, true
+			}
 		}
 		old, runs = append(old, found...), append(runs, newVersions(found, r.Runs)...)
 	}
@@ -102,6 +126,18 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 	done.Added, err = addRuns(t, runs)
 	done.Unchanged = len(runs) - done.Added
 	return done, err
+}
+
+// retire lets some rows count instead of the runs that they correct. A row that is itself stored as corrected counts again.
+func retire(t *indexTxn, old []oldRun, rows []model.Run) (err error) {
+	for _, r := range old {
+		err = errors.Join(err, amendRun(t, r.run.ID(), func(r *model.Run) { r.Doubts = r.Doubts.With(model.Doubt{Reason: model.DoubtReplaced}) }))
+	}
+	for i := range rows {
+		rows[i].Allocation.RunID = ""
+		err = errors.Join(err, amendRun(t, rows[i].ID(), func(r *model.Run) { r.Doubts = r.Doubts.Without(model.DoubtReplaced) }))
+	}
+	return err
 }
 
 // followReplacement passes on what belongs to some old runs. Any of the new runs may stand for any of them.

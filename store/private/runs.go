@@ -23,25 +23,8 @@ const MaxBatch = 2000
 // stored already (or are in the batch twice). Every run must name its job. The
 // error wraps model.ErrInvalid and says which run is invalid, or [ErrTooLarge].
 func (d *DB) AddRuns(ctx context.Context, runs []model.Run) (added, unchanged int, err error) {
-	if err := ctx.Err(); err != nil {
-		return 0, 0, err
-	}
-	clean, err := validate(runs)
-	if err != nil {
-		return 0, 0, err
-	}
-	err = d.update(func(t *indexTxn) error {
-		added, err = addRuns(t, clean)
-		return err
-	})
-	if err != nil {
-		return 0, 0, err
-	}
-	mayHaveAmended := slices.ContainsFunc(clean, mayAmend)
-	if added > 0 || mayHaveAmended {
-		d.kv.Notify()
-	}
-	return added, len(runs) - added, nil
+	done, err := d.Import(ctx, Import{Runs: runs})
+	return done.Added, done.Unchanged + len(done.Corrections), err
 }
 
 // validate returns the runs normalised.

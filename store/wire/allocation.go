@@ -16,7 +16,8 @@ func fromAllocation(a model.Allocation) *karasuv1.RunAllocation {
 	}
 }
 
-func toAllocation(m *karasuv1.RunAllocation) model.Allocation {
+// ToAllocation returns the zero value for nil. It validates nothing.
+func ToAllocation(m *karasuv1.RunAllocation) model.Allocation {
 	return model.Allocation{
 		Nodes: int(m.GetNodes()), CPUs: int(m.GetCpus()), GPUs: int(m.GetGpus()), ListsGPUs: m.GetListsGpus(), GPUType: m.GetGpuType(), Unit: m.GetUnit(),
 		FromDump: m.GetFromDump(), JobID: m.GetJobId(), Steps: model.StepEnding(m.GetSteps()), RunID: m.GetRunId(),

@@ -45,9 +45,6 @@ func FromRun(r model.Run) *karasuv1.Run {
 	if r.GPUModel != "" {
 		m.GpuModel = new(r.GPUModel)
 	}
-	if r.HasSizeWithoutGPUs() {
-		m.SizeWithoutGpus = FromConfiguration(r.SizeWithoutGPUs)
-	}
 	return m
 }
 
@@ -90,10 +87,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubts: ToDoubts(m), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
-		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: toAllocation(m.GetAllocation()),
-	}
-	if size := m.GetSizeWithoutGpus(); size != nil {
-		r.SizeWithoutGPUs = model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}
+		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: ToAllocation(m.GetAllocation()),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

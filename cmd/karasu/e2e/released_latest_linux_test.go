@@ -97,6 +97,9 @@ func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, _ release, o *organi
 			}
 		}
 	}
+	for _, run := range want["runs list"].(object)["runs"].([]any) {
+		delete(run.(object), "size_without_gpus") // an allocation has taken its place
+	}
 	options := o.line(optionsOfMD)
 	noticesOtherLayout(o, md.folder)
 	o.upgradeAndRestore(func(name string, home *organisation) {
@@ -108,7 +111,11 @@ func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, _ release, o *organi
 			t.Errorf("%s: the options are %s, and were %s", name, got, options)
 		}
 		home.importTable(gpuDump)
-		covers(t, name+": runs after the dump was imported again", want["runs list"], home.answer("runs list"), true)
+		again := home.answer("runs list")
+		covers(t, name+": runs after the dump was imported again", want["runs list"], again, true)
+		if !strings.Contains(fmt.Sprint(again), "from_dump:true") {
+			t.Errorf("%s: the dump has given no run its allocation: %v", name, again)
+		}
 
 		noticesOtherLayout(home, md.folder)
 

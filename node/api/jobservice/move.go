@@ -24,7 +24,7 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 	if err != nil {
 		return err
 	}
-	if newName == j.name && proto.Size(m.GetTo()) == 0 {
+	if newName == j.name && proto.Size(m.GetTo()) == 0 && m.GetNamedMachineType() == "" {
 		return nil
 	}
 	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
@@ -33,44 +33,42 @@ func (s Service) move(ctx context.Context, j stored, newName string, from, wante
 	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m)); err != nil {
 		return err
 	}
-	if m.GetIgnoresGpus() {
-		res.IgnoresGpus = new(true)
-	}
 	if contradiction := s.contradictionIn(j, m); contradiction.Exists() {
 		m.Contradiction, res.Contradiction = contradiction.Key(), new(contradiction.String())
 	}
 	return s.Sharing.MoveJob(ctx, m)
 }
 
-// planSizes returns a move that gives every run a machine type of the catalog. It keeps the job's unit if it can.
-// Otherwise, the runs of a dump give up their GPUs, as they do if it is imported on such a machine type.
-func (s Service) planSizes(j stored, newName string, from, wanted *karasuv1.JobLabels) (*karasuv1.StoredMove, error) {
-	plan := func(from *karasuv1.JobLabels, ignoresGPUs bool) (m *karasuv1.StoredMove, err error) {
-		m = &karasuv1.StoredMove{FromJob: j.name, ToJob: newName, From: from, IgnoresGpus: ignoresGPUs, UnixMillis: wire.FromTime(s.Advisor.Now())}
-		if err := checkOneStandIn(j, from, wanted); err != nil {
+// planSizes returns a move that gives every run a machine type of the catalog. Runs with an allocation take the named
+// one, and then derive their sizes again. All other sizes keep their unit.
+func (s Service) planSizes(j stored, newName string, from, wanted *karasuv1.JobLabels) (m *karasuv1.StoredMove, err error) {
+	m = &karasuv1.StoredMove{FromJob: j.name, ToJob: newName, From: from, UnixMillis: wire.FromTime(s.Advisor.Now())}
+	infrastructure, machineType := wire.ToLabels("", wanted).Normalize().Infrastructure, wanted.GetMachineType()
+	stated := slices.DeleteFunc(slices.Clone(j.Runs), func(r model.Run) bool { return r.Allocation.IsKnown() })
+	if len(stated) < len(j.Runs) && machineType != "" {
+		machine, err := s.Advisor.Catalog.Lookup(cmp.Or(infrastructure, from.GetInfrastructure()), machineType)
+		if err != nil {
 			return nil, err
 		}
-		if m.To, err = s.changedLabels(from, wanted); err != nil {
+		m.NamedMachineType = machine.Name
+	}
+	if statesUnit := len(stated) > 0 || j.search != nil || j.tuned != nil; statesUnit || machineType == "" {
+		if err := checkOneStandIn(stated, from, wanted); err != nil {
 			return nil, err
 		}
-		return m, s.checkMovedRuns(j, m)
-	}
-	m, refusal := plan(from, false)
-	if uncounted := labelsWithoutGPUs(j, from); refusal != nil && uncounted != nil {
-		if m, err := plan(uncounted, true); err == nil {
-			return m, nil
+		if machineType, err = inSameUnit(s.Advisor.Catalog, from, infrastructure, machineType); err != nil {
+			return nil, err
 		}
 	}
-	return m, refusal
+	if m.To, err = s.changedLabels(from, wanted, machineType); err != nil {
+		return nil, err
+	}
+	return m, s.checkMovedRuns(j, m)
 }
 
 // changedLabels returns those of the wanted labels that differ from the present ones, in their stored spelling.
-func (s Service) changedLabels(from, wanted *karasuv1.JobLabels) (*karasuv1.JobLabels, error) {
+func (s Service) changedLabels(from, wanted *karasuv1.JobLabels, machineType string) (*karasuv1.JobLabels, error) {
 	w := wire.ToLabels("", wanted).Normalize()
-	machineType, err := inSameUnit(s.Advisor.Catalog, from, w.Infrastructure, wanted.GetMachineType())
-	if err != nil {
-		return nil, err
-	}
 	if machineType != "" {
 		machine, err := s.Advisor.Catalog.Lookup(cmp.Or(w.Infrastructure, from.GetInfrastructure()), machineType)
 		if err != nil {

@@ -30,6 +30,12 @@ func (s Service) ReviewTable(ctx context.Context, req *connect.Request[karasuv1.
 	if err != nil {
 		return nil, err
 	}
+	if req.Msg.GetAnnounce() {
+		if out, err = s.announce(ctx, name, req.Msg.GetRows()); err != nil {
+			return nil, err
+		}
+		return connect.NewResponse(out), nil
+	}
 	for _, t := range tables {
 		effect := t.review(j, s.Advisor.Now())
 		if effect.version == nil && len(effect.replaced)+len(effect.revived)+len(effect.shared) == 0 {
@@ -40,6 +46,9 @@ func (s Service) ReviewTable(ctx context.Context, req *connect.Request[karasuv1.
 		}
 		out.Notice = cmp.Or(effect.notice, out.GetNotice())
 		out.ReplacedRuns += uint32(len(effect.replaced))
+	}
+	if err := s.endAnnouncement(ctx, name, req.Msg.GetRows()); err != nil {
+		return nil, err
 	}
 	return connect.NewResponse(out), nil
 }

@@ -4,18 +4,20 @@ import (
 	"cmp"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/private"
 )
 
 // A job that leaves its stand-in, or whose sizes count GPUs, moves to a machine type in the same unit, so that its sizes stay true.
 
 // checkOneStandIn refuses to give an infrastructure to a job on several models of GPU, since a move takes one machine type.
-func checkOneStandIn(j stored, from, wanted *karasuv1.JobLabels) error {
+func checkOneStandIn(runs []model.Run, from, wanted *karasuv1.JobLabels) error {
 	leavesGPUs := from.GetInfrastructure() == model.Unlabelled && wanted.GetInfrastructure() != "" && countsGPUs(from.GetMachineType())
-	for _, r := range j.Runs {
+	for _, r := range runs {
 		if other := r.Configuration.MachineType; leavesGPUs && catalog.IsStandIn(r.Workload.Infrastructure, other) && other != from.GetMachineType() {
 			return api.Invalid("the job has runs on both %s and %s, which cannot share a machine type; import its table again with its labels", other, from.GetMachineType())
 		}
@@ -90,4 +92,19 @@ func partOf(machine catalog.MachineType, part catalog.Part) string {
 	}
 	part.Node, part.CPUs = machine.Name, max(min(part.CPUs, int(machine.VCPUs)*part.GPUs/machine.GPUs), 1)
 	return part.MachineType()
+}
+
+// contradictionIn returns the doubt that a move gives to the runs whose sizes it changes, if any.
+func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) model.Doubt {
+	for _, r := range j.Runs {
+		moved := private.Moved(r, m)
+		if moved.Configuration == r.Configuration || r.Allocation.IsKnown() { // the doubts of those follow from their allocations
+			continue
+		}
+		machine, _ := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType) // it has been checked
+		if gpu.Contradicts(moved.GPUModel, machine.GPUModel) {
+			return model.Doubt{Reason: model.DoubtMovedToOtherGPU}
+		}
+	}
+	return model.Doubt{}
 }

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -25,6 +26,15 @@ const (
 
 // runtimes are sorted seconds, by configuration. A run that did not complete has 0.
 type runtimes map[string][]float64
+
+// withFirstSizes names each size of a job's runs as it was before any change of its unit, so that an approval outlasts that.
+func (s *Service) withFirstSizes(job string, runs []model.Run) []model.Run {
+	first := s.private.FirstSizes(job)
+	for i := range runs {
+		runs[i].Configuration = cmp.Or(first[runs[i].Configuration], runs[i].Configuration)
+	}
+	return runs
+}
 
 func runtimesOf(runs []model.Run) runtimes {
 	out := runtimes{}
@@ -94,7 +104,7 @@ func approvedRunsID(w model.Workload) string { return model.OriginID(w.Identity(
 
 func (s *Service) currentRuntimes(ctx context.Context, w model.Workload) (runtimes, error) {
 	runs, err := s.private.Runs(ctx, private.Filter{Workload: &w})
-	return runtimesOf(runs), err
+	return runtimesOf(s.withFirstSizes(w.Job, runs)), err
 }
 
 // isReplaced reports whether a workload had an approval, whose runs have been replaced.
@@ -145,7 +155,7 @@ func (s *Service) approveMovedRuns(ctx context.Context, w model.Workload, m *kar
 	for i, r := range runs {
 		runs[i] = private.Moved(r, m)
 	}
-	return s.setApprovedRuns(ctx, private.Moved(model.Run{Workload: w}, m).Workload, runtimesOf(runs))
+	return s.setApprovedRuns(ctx, private.Moved(model.Run{Workload: w}, m).Workload, runtimesOf(s.withFirstSizes(w.Job, runs)))
 }
 
 func (s *Service) setApprovedRuns(ctx context.Context, w model.Workload, approved runtimes) error {

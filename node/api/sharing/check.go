@@ -90,7 +90,11 @@ func (c Checker) checkStored(ctx context.Context, w model.Workload) (v verdict, 
 // check judges the runs of one workload by the curve that would be published of them.
 func (c Checker) check(ctx context.Context, runs []model.Run) (v verdict) {
 	main := history.OneCurve(runs)
-	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main))
+	listedModel := func(machineType string) string {
+		listed, _, _ := c.lookup(runs[0].Workload.Infrastructure, machineType)
+		return listed.GPUModel
+	}
+	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main), doubt.OfAllocations(runs, listedModel), doubt.OfRepeats(main))
 	named := doubt.NamedGPUsOf(main)
 	if !hasSeveralScaleOuts(main) && !c.hasSeveralGPUModels(main, named) {
 		return v

@@ -74,7 +74,7 @@ func (s *Service) countedRuntimes(ctx context.Context, job string) (runtimes, er
 		}
 		all = append(all, counted...)
 	}
-	return runtimesOf(all), nil
+	return runtimesOf(s.withFirstSizes(job, all)), nil
 }
 
 // confirmedDoubts returns the keys of the doubts that a job's owner has confirmed. As an approval does, a confirmation

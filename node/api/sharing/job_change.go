@@ -78,3 +78,9 @@ func (s *Service) FinishChanges(ctx context.Context) error {
 	}
 	return s.private.Revoke(ctx, private.Approvals{Jobs: slices.DeleteFunc(approvals.Jobs, func(name string) bool { return hasRuns[name] })})
 }
+
+// isHeldForItsCurve reports whether a job has an open doubt that no run carries, and that other sizes could therefore end.
+func (s *Service) isHeldForItsCurve(ctx context.Context, job string) (bool, error) {
+	all, err := s.findingsOf(ctx, job)
+	return slices.ContainsFunc(all.open(), func(f finding) bool { return !f.Source.Exists() }), err
+}

@@ -120,6 +120,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		return nil, err
 	}
 	s.private.InterpretRetractions(s.retracted.covers)
+	s.private.InterpretHolds(s.isHeldForItsCurve)
 	ledger, err := share.OpenNoiseLedger(o.NoiseFile)
 	if err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
 	s.publisher = &share.Publisher{
 		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private.DB, Ledger: ledger,
-		Pseudonyms: share.NewPseudonymizer(secret).Inheriting(o.Private.InheritedPseudonym).Declaring(o.Catalog),
+		Pseudonyms: share.NewPseudonymizer(secret).Inheriting(o.Private.InheritedPseudonym).Declaring(o.Catalog).Respelling(o.Private.FirstSizes),
 		Lookup:     o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor,

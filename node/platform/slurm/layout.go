@@ -172,7 +172,7 @@ func (c *Command) nodeLayout(node catalog.Partition) (Layout, error) {
 		}
 	}
 	// Slurm would fill the first node, and put one task on each of the others.
-	mayBeUneven := !Fills(part, node) && !c.has("ntasks-per-node") && !c.has("ntasks-per-gpu")
+	mayBeUneven := !part.Fills(node.VCPUs, node.GPUs) && !c.has("ntasks-per-node") && !c.has("ntasks-per-gpu")
 	if _, tasks := c.perNode("ntasks"); tasks > 1 && mayBeUneven {
 		l.add("ntasks-per-node", "", tasks, fixed)
 	}

@@ -20,17 +20,6 @@ const (
 	GPU  Unit = "gpu"
 )
 
-// wholeShare is the share of a node's CPUs from which a job counts as having the node. Some are often left to the system.
-const wholeShare = 0.75
-
-// Fills reports whether a part counts as the whole of a node. A job with GPUs is measured by those.
-func Fills(part catalog.Part, node catalog.Partition) bool {
-	if part.GPUs > 0 {
-		return part.GPUs >= node.GPUs
-	}
-	return float64(part.CPUs) >= wholeShare*float64(node.VCPUs)
-}
-
 // request is what a job asks for in all. Only gpus can be 0.
 type request struct{ nodes, tasks, cpusPerTask, gpus int }
 
@@ -146,7 +135,7 @@ func (c *Command) repeatsNodes(node catalog.Partition) bool {
 	if c.statesTasks() { // one task on each core fills a node too
 		part.CPUs *= max(node.Threads, 1) / c.CPUsPerRequested(node)
 	}
-	return Fills(part, node)
+	return part.Fills(node.VCPUs, node.GPUs)
 }
 
 // UnitOfPlaceholder returns the unit that a placeholder counts, by the option in which it stands.

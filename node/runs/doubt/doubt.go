@@ -52,6 +52,9 @@ func (k Kind) Causes() string {
 		return "the program failed early on the larger size without an exit code, as with a fixed decomposition; it resumed a checkpoint; or it did less work"
 	case OneSize:
 		return "the script or the input fixes the number of ranks or domains; runs at the same time disturbed each other's files; or the other sizes have too little memory"
+	case Disagreeing:
+		return "several inputs or programs share the job's name; a script ended early without an exit code; " +
+			"or the runs had different numbers of ranks, threads or GPUs, which their source does not show"
 	case Inverted:
 		return "the values are speeds or prices, and were read as times; the program failed early or did less work on the weaker GPU; " +
 			"the numbers of GPUs are wrong; or the GPU does not limit the job"

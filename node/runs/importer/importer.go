@@ -350,10 +350,8 @@ func (im *Importer) Run(ctx context.Context) {
 // ImportRuns stores runs, all or none. The machine types must be in the catalog,
 // and are stored under the catalog's spelling.
 func (im *Importer) ImportRuns(ctx context.Context, runs []model.Run) (added, unchanged int, err error) {
-	if err := im.spellMachineTypes(runs); err != nil {
-		return 0, 0, err
-	}
-	return im.private.AddRuns(ctx, im.asMoved(ctx, runs))
+	done, err := im.Import(ctx, private.Import{Runs: runs})
+	return done.Added, done.Unchanged + len(done.Corrections), err
 }
 
 // spellMachineTypes gives the runs' machine types the catalog's spelling.

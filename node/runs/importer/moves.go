@@ -22,6 +22,9 @@ func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
 func (im *Importer) asMoved(ctx context.Context, rows []model.Run) []model.Run {
 	rows = slices.Clone(rows)
 	for i, row := range rows {
+		if row.Allocation.FromDump { // the store recognises it
+			continue
+		}
 		moved := im.private.AfterMoves(row, false)
 		if moved.Configuration == row.Configuration && moved.Workload.Identity() == row.Workload.Identity() {
 			continue

@@ -6,6 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -19,7 +20,13 @@ func (im *Importer) ReplaceRuns(ctx context.Context, req *connect.Request[karasu
 		if replacements[i], err = im.toReplacement(m); err != nil {
 			return nil, fmt.Errorf("replacement %d: %w", i+1, err)
 		}
-		replacements[i].Loan = loanOf(req.Msg)
+		replacements[i].Loan, replacements[i].KeepsOld = loanOf(req.Msg), req.Msg.GetKeepsOld()
+		for k := range replacements[i].Runs {
+			// The machine type that a table lends names a node, whereas that of a search is also its unit.
+			if a := &replacements[i].Runs[k].Allocation; replacements[i].Loan == private.CommandLoan && a.Unit == model.NodeUnit {
+				a.Unit = ""
+			}
+		}
 	}
 	done, err := im.private.ReplaceRuns(ctx, replacements)
 	if err != nil {
@@ -50,4 +57,13 @@ func loanOf(req *karasuv1.ReplaceRunsRequest) private.Loan {
 		return private.SearchLoan
 	}
 	return private.CommandLoan
+}
+
+// Import stores the runs of one request, as [private.DB.Import] describes. Their machine types must be in the catalog.
+func (im *Importer) Import(ctx context.Context, in private.Import) (private.Imported, error) {
+	if err := im.spellMachineTypes(in.Runs); err != nil {
+		return private.Imported{}, err
+	}
+	in.Runs = im.asMoved(ctx, in.Runs)
+	return im.private.Import(ctx, in)
 }

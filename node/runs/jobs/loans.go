@@ -21,7 +21,8 @@ const restoredPerBatch = 500
 
 func isOfLoan(r *model.Run, loan *karasuv1.StoredLoan) bool {
 	borrowed := loan.GetBorrowed()
-	if r.Workload.Topic() != wire.ToLabels("", borrowed).Topic() || r.Configuration.MachineType != borrowed.GetMachineType() {
+	mayHaveItsType := r.Configuration.MachineType == borrowed.GetMachineType() || r.Allocation.IsKnown() // its unit may have changed
+	if r.Workload.Topic() != wire.ToLabels("", borrowed).Topic() || !mayHaveItsType {
 		return false
 	}
 	_, isMarked := slices.BinarySearch(loan.GetRuns(), private.RunMark(r))
@@ -99,6 +100,7 @@ func (l *Loader) restore(ctx context.Context, j Job, loans []*karasuv1.StoredLoa
 			if own := loan.GetOwn(); isOfLoan(&r, loan) {
 				r.Workload.Infrastructure, r.Workload.Framework, r.Workload.Algorithm = own.GetInfrastructure(), own.GetFramework(), own.GetAlgorithm()
 				r.Configuration.MachineType, r.Doubts, isRestored = own.GetMachineType(), nil, true
+				r.Allocation.Unit = ""
 				for _, key := range loan.GetOwnDoubts() {
 					r.Doubts = r.Doubts.With(model.ParseDoubt(key))
 				}

@@ -1,14 +1,17 @@
 package jobs
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 // AdoptLabels gives a run the labels that it lacks, from a later command for its job, and keeps it from being published.
 // Empty labels add nothing. A run on a stand-in moves to the command's machine type, or to one CPU of it.
+// A run with an allocation can always move, and is counted in that type if it describes the run.
 func AdoptLabels(run model.Run, given model.Topic, machineType string) (_ model.Run, isChanged bool) {
 	topic, isChanged := completed(run.Workload.Topic(), given)
 	if !isChanged {
@@ -17,6 +20,9 @@ func AdoptLabels(run model.Run, given model.Topic, machineType string) (_ model.
 	unit := run.Configuration.MachineType
 	if leavesStandIn := catalog.IsStandIn(run.Workload.Infrastructure, unit) && topic.Infrastructure != model.Unlabelled; leavesStandIn {
 		name := InUnit(unit, machineType)
+		if _, isExecutor := model.ParseExecutorShape(machineType); run.Allocation.IsKnown() && machineType != "" && !isExecutor {
+			name, run.Allocation.Unit = cmp.Or(name, machineType), allocation.UnitOf(machineType)
+		}
 		if name == "" {
 			return run, false
 		}

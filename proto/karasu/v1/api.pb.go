@@ -450,8 +450,6 @@ type Run struct {
 	Retracted *bool `protobuf:"varint,81,opt,name=retracted,proto3,oneof" json:"retracted,omitempty"`
 	// The model of GPU that the run's source names beside its machine type. Several are joined by "+". This is never published.
 	GpuModel *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
-	// The size in nodes or cores of a run that has no machine type yet and counts its GPUs. This is never published.
-	SizeWithoutGpus *Configuration `protobuf:"bytes,181,opt,name=size_without_gpus,json=sizeWithoutGpus,proto3,oneof" json:"size_without_gpus,omitempty"`
 	// What the run had, from which the daemon derives its configuration. Absent if its source states a size. This is never published.
 	Allocation    *RunAllocation `protobuf:"bytes,182,opt,name=allocation,proto3" json:"allocation,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -633,13 +631,6 @@ func (x *Run) GetGpuModel() string {
 		return *x.GpuModel
 	}
 	return ""
-}
-
-func (x *Run) GetSizeWithoutGpus() *Configuration {
-	if x != nil {
-		return x.SizeWithoutGpus
-	}
-	return nil
 }
 
 func (x *Run) GetAllocation() *RunAllocation {
@@ -6476,7 +6467,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\x93\b\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xb9\a\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6501,8 +6492,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x12time_limit_seconds\x18\xd2\x01 \x01(\x01H\x00R\x10timeLimitSeconds\x88\x01\x01\x12*\n" +
 	"\x0elater_versions\x18P \x01(\tH\x01R\rlaterVersions\x88\x01\x01\x12!\n" +
 	"\tretracted\x18Q \x01(\bH\x02R\tretracted\x88\x01\x01\x12!\n" +
-	"\tgpu_model\x18\xb4\x01 \x01(\tH\x03R\bgpuModel\x88\x01\x01\x12J\n" +
-	"\x11size_without_gpus\x18\xb5\x01 \x01(\v2\x18.karasu.v1.ConfigurationH\x04R\x0fsizeWithoutGpus\x88\x01\x01\x129\n" +
+	"\tgpu_model\x18\xb4\x01 \x01(\tH\x03R\bgpuModel\x88\x01\x01\x129\n" +
 	"\n" +
 	"allocation\x18\xb6\x01 \x01(\v2\x18.karasu.v1.RunAllocationR\n" +
 	"allocationB\x15\n" +
@@ -6511,8 +6501,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_modelB\x14\n" +
-	"\x12_size_without_gpus\"\x93\x02\n" +
+	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01\"\x93\x02\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
@@ -7364,208 +7353,207 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	9,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
 	66,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
 	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	5,   // 8: karasu.v1.Run.size_without_gpus:type_name -> karasu.v1.Configuration
-	7,   // 9: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
-	2,   // 10: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	67,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	6,   // 12: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	8,   // 13: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
-	14,  // 14: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	6,   // 15: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	6,   // 16: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	6,   // 17: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	4,   // 18: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	5,   // 19: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	68,  // 20: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	5,   // 21: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	69,  // 22: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	20,  // 23: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	21,  // 24: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	20,  // 25: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	20,  // 26: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	20,  // 27: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	6,   // 28: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	19,  // 29: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	23,  // 30: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	20,  // 31: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	21,  // 32: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	22,  // 33: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	23,  // 34: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	5,   // 35: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	70,  // 36: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	20,  // 37: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	71,  // 38: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	26,  // 39: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	27,  // 40: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	20,  // 41: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	72,  // 42: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	28,  // 43: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	73,  // 44: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	74,  // 45: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	25,  // 46: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 47: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	5,   // 48: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 49: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	5,   // 50: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	5,   // 51: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	5,   // 52: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	5,   // 53: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	5,   // 54: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	19,  // 55: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	6,   // 56: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	5,   // 57: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	24,  // 58: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 59: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	22,  // 60: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	5,   // 61: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 62: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	66,  // 63: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 64: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	24,  // 65: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 66: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	24,  // 67: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	6,   // 68: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	24,  // 69: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	24,  // 70: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	19,  // 71: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 72: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	20,  // 73: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	21,  // 74: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	20,  // 75: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	20,  // 76: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	22,  // 77: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	75,  // 78: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	70,  // 79: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	5,   // 80: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	20,  // 81: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	76,  // 82: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	77,  // 83: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	20,  // 84: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	78,  // 85: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	45,  // 86: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	20,  // 87: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	71,  // 88: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	79,  // 89: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	72,  // 90: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	20,  // 91: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	73,  // 92: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	25,  // 93: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 94: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	61,  // 95: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	62,  // 96: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	80,  // 97: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	47,  // 98: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	50,  // 99: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	81,  // 100: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	82,  // 101: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	83,  // 102: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	84,  // 103: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	85,  // 104: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	86,  // 105: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	87,  // 106: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	88,  // 107: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	89,  // 108: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	90,  // 109: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	54,  // 110: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	55,  // 111: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	53,  // 112: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	54,  // 113: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	63,  // 114: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	59,  // 115: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	58,  // 116: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	57,  // 117: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	60,  // 118: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	10,  // 119: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	12,  // 120: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	15,  // 121: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	17,  // 122: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	91,  // 123: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	92,  // 124: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	93,  // 125: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	94,  // 126: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	95,  // 127: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	29,  // 128: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	31,  // 129: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	33,  // 130: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	35,  // 131: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	37,  // 132: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	39,  // 133: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	41,  // 134: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	43,  // 135: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	96,  // 136: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	97,  // 137: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	98,  // 138: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	99,  // 139: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	100, // 140: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	101, // 141: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	102, // 142: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	103, // 143: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	104, // 144: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	105, // 145: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	106, // 146: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	107, // 147: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	46,  // 148: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	108, // 149: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	109, // 150: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	49,  // 151: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	110, // 152: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	111, // 153: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	112, // 154: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	113, // 155: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	114, // 156: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	52,  // 157: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	115, // 158: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	116, // 159: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	117, // 160: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	118, // 161: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	11,  // 162: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	13,  // 163: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	16,  // 164: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	18,  // 165: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	119, // 166: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	120, // 167: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	121, // 168: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	122, // 169: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	123, // 170: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	30,  // 171: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	32,  // 172: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	34,  // 173: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	36,  // 174: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	38,  // 175: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	40,  // 176: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	42,  // 177: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	44,  // 178: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	124, // 179: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	125, // 180: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	126, // 181: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	127, // 182: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	128, // 183: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	129, // 184: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	130, // 185: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	131, // 186: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	132, // 187: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	133, // 188: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	134, // 189: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	135, // 190: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	48,  // 191: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	136, // 192: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	137, // 193: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	51,  // 194: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	138, // 195: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	139, // 196: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	140, // 197: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	141, // 198: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	142, // 199: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	56,  // 200: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	143, // 201: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	144, // 202: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	145, // 203: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	146, // 204: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	162, // [162:205] is the sub-list for method output_type
-	119, // [119:162] is the sub-list for method input_type
-	119, // [119:119] is the sub-list for extension type_name
-	119, // [119:119] is the sub-list for extension extendee
-	0,   // [0:119] is the sub-list for field type_name
+	7,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
+	2,   // 9: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
+	67,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	6,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	8,   // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
+	14,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	6,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	6,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	6,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	4,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	5,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	68,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	5,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	69,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	20,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	21,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	20,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	20,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	20,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	6,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	19,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	23,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	20,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	21,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	22,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	23,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	5,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	70,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	20,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	71,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	26,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	27,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	20,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	72,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	28,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	73,  // 43: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	74,  // 44: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	25,  // 45: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 46: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	5,   // 47: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 48: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	5,   // 49: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	5,   // 50: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	5,   // 51: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	5,   // 52: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	5,   // 53: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	19,  // 54: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	6,   // 55: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	5,   // 56: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	24,  // 57: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	5,   // 58: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	22,  // 59: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	5,   // 60: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 61: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	66,  // 62: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 63: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	24,  // 64: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	20,  // 65: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	24,  // 66: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	6,   // 67: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	24,  // 68: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	24,  // 69: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	19,  // 70: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	5,   // 71: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	20,  // 72: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	21,  // 73: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	20,  // 74: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	20,  // 75: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	22,  // 76: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	75,  // 77: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	70,  // 78: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	5,   // 79: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	20,  // 80: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	76,  // 81: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	77,  // 82: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	20,  // 83: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	78,  // 84: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	45,  // 85: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	20,  // 86: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	71,  // 87: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	79,  // 88: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	72,  // 89: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	20,  // 90: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	73,  // 91: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	25,  // 92: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	5,   // 93: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	61,  // 94: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	62,  // 95: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	80,  // 96: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	47,  // 97: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	50,  // 98: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	81,  // 99: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	82,  // 100: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	83,  // 101: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	84,  // 102: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	85,  // 103: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	86,  // 104: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	87,  // 105: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	88,  // 106: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	89,  // 107: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	90,  // 108: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	54,  // 109: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	55,  // 110: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	53,  // 111: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	54,  // 112: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	63,  // 113: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	59,  // 114: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	58,  // 115: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	57,  // 116: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	60,  // 117: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	10,  // 118: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	12,  // 119: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	15,  // 120: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	17,  // 121: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	91,  // 122: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	92,  // 123: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	93,  // 124: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	94,  // 125: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	95,  // 126: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	29,  // 127: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	31,  // 128: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	33,  // 129: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	35,  // 130: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	37,  // 131: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	39,  // 132: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	41,  // 133: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	43,  // 134: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	96,  // 135: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	97,  // 136: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	98,  // 137: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	99,  // 138: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	100, // 139: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	101, // 140: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	102, // 141: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	103, // 142: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	104, // 143: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	105, // 144: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	106, // 145: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	107, // 146: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	46,  // 147: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	108, // 148: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	109, // 149: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	49,  // 150: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	110, // 151: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	111, // 152: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	112, // 153: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	113, // 154: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	114, // 155: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	52,  // 156: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	115, // 157: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	116, // 158: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	117, // 159: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	118, // 160: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	11,  // 161: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	13,  // 162: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	16,  // 163: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	18,  // 164: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	119, // 165: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	120, // 166: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	121, // 167: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	122, // 168: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	123, // 169: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	30,  // 170: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	32,  // 171: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	34,  // 172: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	36,  // 173: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	38,  // 174: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	40,  // 175: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	42,  // 176: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	44,  // 177: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	124, // 178: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	125, // 179: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	126, // 180: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	127, // 181: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	128, // 182: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	129, // 183: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	130, // 184: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	131, // 185: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	132, // 186: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	133, // 187: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	134, // 188: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	135, // 189: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	48,  // 190: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	136, // 191: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	137, // 192: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	51,  // 193: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	138, // 194: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	139, // 195: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	140, // 196: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	141, // 197: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	142, // 198: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	56,  // 199: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	143, // 200: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	144, // 201: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	145, // 202: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	146, // 203: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	161, // [161:204] is the sub-list for method output_type
+	118, // [118:161] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }

@@ -679,8 +679,6 @@ type StoredMove struct {
 	// The key of the doubt that runs without one get if their topic changes.
 	Doubt      string  `protobuf:"bytes,5,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	UnixMillis float64 `protobuf:"fixed64,6,opt,name=unix_millis,json=unixMillis,proto3" json:"unix_millis,omitempty"`
-	// Runs first take their size_without_gpus, to which "from" then refers.
-	IgnoresGpus bool `protobuf:"varint,7,opt,name=ignores_gpus,json=ignoresGpus,proto3" json:"ignores_gpus,omitempty"`
 	// The key of a doubt for each run whose size changes.
 	Contradiction string `protobuf:"bytes,8,opt,name=contradiction,proto3" json:"contradiction,omitempty"`
 	// The machine type that the user has named. Runs with an allocation move to it, and then derive their sizes again.
@@ -761,13 +759,6 @@ func (x *StoredMove) GetUnixMillis() float64 {
 	return 0
 }
 
-func (x *StoredMove) GetIgnoresGpus() bool {
-	if x != nil {
-		return x.IgnoresGpus
-	}
-	return false
-}
-
 func (x *StoredMove) GetContradiction() string {
 	if x != nil {
 		return x.Contradiction
@@ -841,7 +832,7 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"own_doubts\x18\x03 \x03(\tR\townDoubts\x12\x12\n" +
 	"\x04runs\x18\x04 \x03(\x06R\x04runs\x12\x1d\n" +
 	"\n" +
-	"for_search\x18\x05 \x01(\bR\tforSearch\"\xbc\x02\n" +
+	"for_search\x18\x05 \x01(\bR\tforSearch\"\x9f\x02\n" +
 	"\n" +
 	"StoredMove\x12\x19\n" +
 	"\bfrom_job\x18\x01 \x01(\tR\afromJob\x12\x15\n" +
@@ -850,10 +841,9 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\x02to\x18\x04 \x01(\v2\x14.karasu.v1.JobLabelsR\x02to\x12\x14\n" +
 	"\x05doubt\x18\x05 \x01(\tR\x05doubt\x12\x1f\n" +
 	"\vunix_millis\x18\x06 \x01(\x01R\n" +
-	"unixMillis\x12!\n" +
-	"\fignores_gpus\x18\a \x01(\bR\vignoresGpus\x12$\n" +
+	"unixMillis\x12$\n" +
 	"\rcontradiction\x18\b \x01(\tR\rcontradiction\x12,\n" +
-	"\x12named_machine_type\x18\t \x01(\tR\x10namedMachineTypeB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x12named_machine_type\x18\t \x01(\tR\x10namedMachineTypeJ\x04\b\a\x10\bB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_job_state_proto_rawDescOnce sync.Once

@@ -778,8 +778,6 @@ func (x *ExportedVersion) GetSharedRuns() []uint64 {
 type UpdateJobResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Details *JobDetails            `protobuf:"bytes,1,opt,name=details,proto3" json:"details,omitempty"`
-	// The job's sizes counted GPUs. They now count nodes or cores, because its new machine type cannot describe those GPUs.
-	IgnoresGpus *bool `protobuf:"varint,2,opt,name=ignores_gpus,json=ignoresGpus,proto3,oneof" json:"ignores_gpus,omitempty"`
 	// The doubt for which the job is held because its new machine type contradicts its runs.
 	Contradiction *string `protobuf:"bytes,3,opt,name=contradiction,proto3,oneof" json:"contradiction,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -821,13 +819,6 @@ func (x *UpdateJobResponse) GetDetails() *JobDetails {
 		return x.Details
 	}
 	return nil
-}
-
-func (x *UpdateJobResponse) GetIgnoresGpus() bool {
-	if x != nil && x.IgnoresGpus != nil {
-		return *x.IgnoresGpus
-	}
-	return false
 }
 
 func (x *UpdateJobResponse) GetContradiction() string {
@@ -1147,13 +1138,11 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\testimated\x18\x06 \x01(\bR\testimated\x12\x1f\n" +
 	"\vshared_runs\x18\a \x03(\x06R\n" +
 	"sharedRunsB\x16\n" +
-	"\x14_resumes_unix_millis\"\xba\x01\n" +
+	"\x14_resumes_unix_millis\"\x87\x01\n" +
 	"\x11UpdateJobResponse\x12/\n" +
-	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12&\n" +
-	"\fignores_gpus\x18\x02 \x01(\bH\x00R\vignoresGpus\x88\x01\x01\x12)\n" +
-	"\rcontradiction\x18\x03 \x01(\tH\x01R\rcontradiction\x88\x01\x01B\x0f\n" +
-	"\r_ignores_gpusB\x10\n" +
-	"\x0e_contradiction\"$\n" +
+	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12)\n" +
+	"\rcontradiction\x18\x03 \x01(\tH\x00R\rcontradiction\x88\x01\x01B\x10\n" +
+	"\x0e_contradictionJ\x04\b\x02\x10\x03\"$\n" +
 	"\x10DeleteJobRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"6\n" +
 	"\x11DeleteJobResponse\x12!\n" +

@@ -53,31 +53,29 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		if t.account.Unconfirmed {
 			r.Doubts = model.Doubts{t.account.Doubt}.With(r.Doubts...)
 		}
+		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
+		t.markTiming(p, record, place, &r)
+		t.noteWeakSeries(p, record, r.Workload.Job)
+		if p.dump != nil {
+			t.completeFromDump(p, record, place, &r)
+			return r, nil
+		}
 		t.separateRepeat(record, &r)
 		if t.ambiguity.Exists() {
 			t.opts.OnContradiction(r.Workload.Job, t.ambiguity)
 		}
 		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))
-		r.SizeWithoutGPUs = cmp.Or(r.SizeWithoutGPUs, t.sizeWithoutGPUs(p, record))
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
 		t.holdUnclearCells(p, record, r)
-		t.noteMissingGPUs(p, record, r)
-		t.holdUncountedCPUs(p, record, r)
-		t.holdUnaccountedGPUs(p, record, r)
-		t.noteMisfit(p, record, r)
-		t.accountForTRES(p, record)
-		t.hasFailures = t.hasFailures || r.Outcome == model.Failed
-		t.noteWeakSeries(p, record, r.Workload.Job)
-		t.markTiming(p, record, place, &r)
 		t.reportDoubts(record, r)
-		t.reportOwnState(p, record, place, r)
 		t.reportReread(p, record, r)
 		t.unused.see(p, record, r)
 		return r, nil
 	case errors.As(err, &skip):
 		t.reportSkipped(record)
+		t.reportInterruption(p, record, skip)
 		return model.Run{}, skip
 	case summaryLabelAt(record) != absent:
 		return model.Run{}, &skipError{reason: reasonSummary}

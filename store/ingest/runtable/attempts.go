@@ -7,22 +7,16 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
-
-// Slurm writes a row for each attempt of a job that it requeued or resized, and none covers the whole run.
-// Equal IDs do not prove this: they recur after a wrap-around, on other clusters and in overlapping exports,
-// and other schedulers give one ID to all runs of a recurring job.
 
 const (
 	// restartsName is the column of sacct that counts how often a job was requeued.
 	restartsName = "restarts"
-	// longestRequeue is the wait after which a row with the same ID counts as another job.
-	longestRequeue = 30 * 24 * time.Hour
 	// maxAttempts bounds the rows that are remembered for one ID.
 	maxAttempts = 200
 )
@@ -38,84 +32,18 @@ var sacctKeys = []string{"nnodes", "allocnodes", "ncpus", "alloccpus", "alloctre
 
 func isSacctColumn(name string) bool { return slices.Contains(sacctKeys, delimited.Key(name)) }
 
-// ending is how an attempt ended.
-type ending uint8
-
-const (
-	succeeded ending = iota
-	failed
-	interrupted
-)
-
-// attempt is a row of a job that ran. Its start is a Unix time, or 0 if unknown.
-type attempt struct {
-	start   int64
-	seconds float64
-	ending  ending
-}
-
-// isSameRow allows for exports that have other columns.
-func (a attempt) isSameRow(b attempt) bool {
-	if (a.ending == interrupted) != (b.ending == interrupted) {
-		return false
-	}
-	if a.start == 0 || b.start == 0 {
-		return a.seconds == b.seconds
-	}
-	return a.start == b.start
-}
-
-func (a attempt) isContinuedBy(next attempt) bool {
-	wait := float64(next.start-a.start) - a.seconds
-	// The rows of a resized job may share their start.
-	follows := wait >= 0 || a.ending == interrupted
-	return a.ending != succeeded && follows && wait <= longestRequeue.Seconds()
-}
-
-// isInChain reports whether an attempt continues the one before it, or is continued by the next.
-func (a attempt) isInChain(all []attempt) bool {
-	var before, after attempt
-	for _, other := range all {
-		switch {
-		case other.start == 0 || a.isSameRow(other):
-		case other.start > a.start:
-			if after.start == 0 || other.start < after.start {
-				after = other
-			}
-		case other.start > before.start, other.start == before.start && other.ending != interrupted:
-			before = other
-		}
-	}
-	return before.start != 0 && before.isContinuedBy(a) || after.start != 0 && a.isContinuedBy(after)
-}
-
-// isOneOfSeveral disregards the order of attempts. An ID under which several are final names a recurring job.
-func (a attempt) isOneOfSeveral(all []attempt, isFinal func(attempt) bool) bool {
-	hasOthers, hasFinal := false, isFinal(a)
-	for _, other := range all {
-		if a.isSameRow(other) {
-			continue
-		}
-		if hasFinal && isFinal(other) {
-			return false
-		}
-		hasOthers, hasFinal = true, hasFinal || isFinal(other)
-	}
-	return hasOthers
-}
-
 // Attempts remembers the rows of each job ID across tables. It is not safe for concurrent use.
 type Attempts struct {
 	seed  maphash.Seed
-	byJob map[uint64][]attempt
+	byJob map[uint64][]allocation.Attempt
 }
 
 func newAttempts() *Attempts {
-	return &Attempts{seed: maphash.MakeSeed(), byJob: map[uint64][]attempt{}}
+	return &Attempts{seed: maphash.MakeSeed(), byJob: map[uint64][]allocation.Attempt{}}
 }
 
-// FindAttempts reads ahead the files and folders that have job IDs, for [Options.Attempts]. It leaves
-// pipes unread, and errors to the import itself.
+// FindAttempts reads ahead the files and folders that have job IDs, for [Options.Attempts]. It leaves pipes
+// unread, errors to the import itself, and the attempts in a dump to the daemon.
 func FindAttempts(ctx context.Context, paths []string, opts Options) *Attempts {
 	opts.Attempts, opts.StoredOn = newAttempts(), nil
 	for _, path := range paths {
@@ -132,7 +60,7 @@ func FindAttempts(ctx context.Context, paths []string, opts Options) *Attempts {
 // readAttempts is the whole reading of a table for [FindAttempts].
 func (t *Table) readAttempts(ctx context.Context, in *partitioned) error {
 	p, err := t.plan(in)
-	if err != nil || p.jobIDAt() == absent {
+	if err != nil || p.jobIDAt() == absent || p.dump != nil {
 		return err
 	}
 	p, source, err := t.prepare(in)
@@ -182,13 +110,13 @@ func (t *Table) findRestarts(p *plan, s *sample) restarts {
 }
 
 // see remembers a row. It returns the row's attempt and all those of its job, or nil if the row is none.
-func (r restarts) see(p *plan, record []string) (attempt, []attempt) {
-	if r.idAt == absent || value(record, r.idAt) == "" {
-		return attempt{}, nil
+func (r restarts) see(p *plan, record []string) (allocation.Attempt, []allocation.Attempt) {
+	if isLeftToDaemon := p.dump != nil; isLeftToDaemon || r.idAt == absent || value(record, r.idAt) == "" {
+		return allocation.Attempt{}, nil
 	}
 	row, ran := p.attemptOf(record)
 	if !ran {
-		return attempt{}, nil
+		return allocation.Attempt{}, nil
 	}
 	job := maphash.String(r.known.seed, r.jobOf(p, record))
 	all := r.known.byJob[job]
@@ -211,23 +139,23 @@ func (r restarts) jobOf(p *plan, record []string) string {
 }
 
 // attemptOf is false for a row that never ran, has not ended or was cancelled.
-func (p *plan) attemptOf(record []string) (a attempt, ran bool) {
+func (p *plan) attemptOf(record []string) (a allocation.Attempt, ran bool) {
 	outcome, err := p.outcome(record)
 	skip, isSkipped := errors.AsType[*skipError](err)
 	switch {
 	case isSkipped && skip.interruption != "" && skip.interruption != units.Cancelled:
-		a.ending = interrupted
+		a.Ending = allocation.Interrupted
 	case err != nil:
 		return a, false
 	case outcome != model.OK:
-		a.ending = failed
+		a.Ending = allocation.Failed
 	}
 	start, err := p.start(plainName(p.get(record, "start")))
 	if err == nil && !start.IsZero() {
-		a.start = start.Unix()
+		a.Start = start.Unix()
 	}
-	a.seconds, err = p.runtime(record, start, outcome)
-	neverRan := err == nil && a.seconds == 0 && !units.IsNull(p.get(record, "runtime_s"))
+	a.Seconds, err = p.runtime(record, start, outcome)
+	neverRan := err == nil && a.Seconds == 0 && !units.IsNull(p.get(record, "runtime_s"))
 	return a, !neverRan
 }
 
@@ -238,11 +166,9 @@ func (r restarts) isOneAttempt(p *plan, record []string) bool {
 	case r.countsRestart(record):
 		return true
 	case !r.ofSlurm:
-		return row.isOneOfSeveral(all, func(a attempt) bool { return a.ending != interrupted })
-	case row.start == 0:
-		return row.isOneOfSeveral(all, func(a attempt) bool { return a.ending == succeeded })
+		return row.IsPartOfJob(all)
 	}
-	return row.isInChain(all)
+	return row.IsPartOfSlurmJob(all)
 }
 
 func (r restarts) countsRestart(record []string) bool {

@@ -36,17 +36,18 @@ func TestMessagesAdviseTheGuidesSacctCommand(t *testing.T) {
 }
 
 func TestRowsWithOneJobIDAreAttemptsOnlyIfOneContinuesTheOther(t *testing.T) {
-	const sacct = "Cluster|JobID|JobName|State|Start|Elapsed|NNodes\n"
-	const timeout = "a|5|md|TIMEOUT|2026-03-01T16:00:00|00:10:00|6\n"
-	const completed = "a|5|md|COMPLETED|2026-03-01T16:20:00|00:15:00|6\n"
+	// With a column of its own, the table is no dump, whose attempts the daemon would join.
+	const sacct = "Site|Cluster|JobID|JobName|State|Start|Elapsed|NNodes\n"
+	const timeout = "x|a|5|md|TIMEOUT|2026-03-01T16:00:00|00:10:00|6\n"
+	const completed = "x|a|5|md|COMPLETED|2026-03-01T16:20:00|00:15:00|6\n"
 	for _, c := range []struct{ name, text, want string }{
 		{"a timeout", sacct + timeout + completed, "restarted restarted"},
-		{"a resize", sacct + "a|5|md|RESIZING|2026-03-01T16:20:00|00:04:00|8\n" + completed, "restarted"},
+		{"a resize", sacct + "x|a|5|md|RESIZING|2026-03-01T16:20:00|00:04:00|8\n" + completed, "restarted"},
 		{"overlapping exports", sacct + timeout + timeout, "measured measured"},
-		{"another cluster", sacct + timeout + "b" + completed[1:], "measured measured"},
+		{"another cluster", sacct + timeout + "x|b" + completed[3:], "measured measured"},
 		{"another name", sacct + timeout + strings.Replace(completed, "md", "cfd", 1), "measured measured"},
 		{"at the same time", sacct + timeout + strings.Replace(completed, "16:20", "16:05", 1), "measured measured"},
-		{"a wrap-around", sacct + "a|5|md|REQUEUED|2025-03-01T16:00:00|00:10:00|6\n" + completed, "measured"},
+		{"a wrap-around", sacct + "x|a|5|md|REQUEUED|2025-03-01T16:00:00|00:10:00|6\n" + completed, "measured"},
 		{"after a success", sacct + timeout + completed + strings.Replace(completed, "03-01", "03-02", 1), "restarted restarted measured"},
 		{"another scheduler", strings.Replace(sacct, "NNodes", "workers", 1) + timeout + completed, "measured measured"},
 	} {
@@ -72,12 +73,12 @@ func TestOnlyAJobWithOneAttemptIsMeasuredInAnyOrderOfRows(t *testing.T) {
 					state = []string{"COMPLETED", "TIMEOUT"}[random.IntN(2)]
 				}
 				for range 1 + random.IntN(2) {
-					rows = append(rows, fmt.Sprintf("%d|%s|2026-03-01T0%d:00:00|00:10:00|%[1]d\n", attempts, state, i))
+					rows = append(rows, fmt.Sprintf("%d|%s|2026-03-01T0%d:00:00|00:10:00|%[1]d|x\n", attempts, state, i))
 				}
 			}
 		}
 		random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
-		text := "JobID|State|Start|Elapsed|NNodes\n" + strings.Join(rows, "")
+		text := "JobID|State|Start|Elapsed|NNodes|Site\n" + strings.Join(rows, "")
 		for _, r := range validRuns(t, text) {
 			if r.Timing.Partial() != (r.Configuration.ScaleOut > 1) {
 				t.Fatalf("%s: job %d is %s", text, r.Configuration.ScaleOut, r.Timing)

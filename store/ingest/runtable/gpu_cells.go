@@ -72,7 +72,7 @@ func omitsCountOfOne(rows []cellRow) bool {
 // chooseCellReadings fills [gpuColumn.cellReadings], and says what it has chosen.
 func (t *Table) chooseCellReadings(p *plan, s *sample) {
 	c := p.gpus
-	hasColumnOfModels, sizeCountsNodes := c != nil && !c.isTRES, p.counted == nil
+	hasColumnOfModels, sizeCountsNodes := c != nil, p.counted == nil
 	if !hasColumnOfModels || !sizeCountsNodes || !c.mayCountParts {
 		return
 	}
@@ -162,11 +162,8 @@ func (p *plan) jobOfCells(record []string) string {
 	return p.jobWithoutSeries(record)
 }
 
-// readingOf returns that of a row's job. It spares the rows of a dump, which has no readings, the lookup of their job.
+// readingOf returns that of a row's job.
 func (p *plan) readingOf(record []string) (_ cellReading, found bool) {
-	if len(p.gpus.cellReadings) == 0 {
-		return cellReading{}, false
-	}
 	reading, found := p.gpus.cellReadings[p.jobOfCells(record)]
 	return reading, found
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
-// The number of a run's GPUs is in the cell of their model, in AllocTRES or in a column of counts. [gpuColumn.gpusIn]
-// reads the first two, and [countColumnOf] finds the third. One GPU is assumed only if no column can be a count.
+// The number of a run's GPUs is in the cell of their model or in a column of counts. [gpuColumn.gpusIn]
+// reads the first, and [countColumnOf] finds the second. One GPU is assumed only if no column can be a count.
 
 // runGPUs are the GPUs that a row names.
 type runGPUs struct {
@@ -28,14 +28,10 @@ type runGPUs struct {
 
 // gpusIn returns the GPUs of a row.
 func (c *gpuColumn) gpusIn(record []string) runGPUs {
-	cell := plainName(value(record, c.at))
-	switch {
-	case c.isTRES:
-		return parseTRES(cell).runGPUs
-	case c.llamaBench != nil:
+	if c.llamaBench != nil {
 		return c.llamaBench.gpusIn(record)
 	}
-	gpus := parseGPUs(cell)
+	gpus := parseGPUs(plainName(value(record, c.at)))
 	if countsSockets := !c.isMachineType && !namesSomeGPU(gpus.name); countsSockets {
 		gpus.count = 0
 	}

@@ -154,61 +154,6 @@ func TestAPropertyOfTheGPUsIsNoWork(t *testing.T) {
 	}
 }
 
-func TestADumpOfSacctCountsGPUs(t *testing.T) {
-	dump := func(partition string, gpusAndCPUs ...int) string {
-		text := "JobID|JobName|Partition|State|Elapsed|NNodes|NCPUS|AllocTRES\n"
-		for pair := range slices.Chunk(gpusAndCPUs, 2) {
-			gpus, cpus, nodes := pair[0], pair[1], (pair[0]+3)/4
-			text += fmt.Sprintf("%d|j|%s|COMPLETED|00:%02d:00|%d|%d|cpu=%[5]d,gres/gpu:a100=%[1]d,gres/gpu=%[1]d,node=%[4]d\n", gpus, partition, 56/gpus, nodes, cpus)
-		}
-		return text
-	}
-	labelled := inLab()
-	labelled.Map = map[string]string{"Partition": "machine_type"}
-	const studyOfCPUs = "11|j|a100|COMPLETED|00:50:00|1|2|cpu=2,gres/gpu=1,node=1\n12|j|a100|COMPLETED|00:28:00|1|4|cpu=4,gres/gpu=1,node=1\n" +
-		"13|j|a100|COMPLETED|00:17:00|1|8|cpu=8,gres/gpu=1,node=1\n"
-	otherStudy := strings.ReplaceAll(studyOfCPUs, "|j|", "|md|")
-	delete(labelled.Defaults, "job")
-	inCores, continued := labelled, labelled
-	inCores.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
-	storedInCores := inCores
-	storedInCores.StoredOn = func(string) string { return "a100-1cpu" }
-	continued.StoredOn = func(string) string { return "a100-2cpu-1gpu" }
-	for _, c := range []struct {
-		name, dump, want string
-		options          runtable.Options
-	}{
-		{"CPUs for each GPU", dump("a100", 1, 4, 2, 8, 8, 32), "8xa100-4cpu-1gpu 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu", labelled},
-		{"fixed CPUs", dump("a100", 1, 8, 2, 8, 4, 8), "4xa100-8cpu-1gpu 2xa100-8cpu-1gpu 1xa100-8cpu-1gpu", labelled},
-		{"whole nodes", dump("a100", 4, 64, 8, 128), "2xa100 1xa100", labelled},
-		{"a stored job", dump("a100", 4, 8), "4xa100-2cpu-1gpu", continued},
-		{"a catalog without GPUs", dump("plain", 1, 8, 2, 8), "1xplain 1xplain (held)", labelled},
-		{"no labels", dump("a100", 1, 4, 2, 8, 4, 16), "4xa100 2xa100 1xa100", runtable.Options{}},
-		{"no types", strings.ReplaceAll(dump("a100", 1, 4, 2, 8), "gres/gpu:a100", "x"), "2xgpu 1xgpu", runtable.Options{}},
-		{"a job that never started", dump("a100", 1, 4, 2, 8) + "9|j|a100|FAILED|00:00:00|1|0|\n", "2xa100-4cpu-1gpu 1xa100-4cpu-1gpu", labelled},
-		{"another chip than in the catalog", dump("volta", 4, 64, 8, 128), "2xvolta 1xvolta (doubted)", labelled},
-		{"the same chip", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":tesla_v100"), "1xvolta", labelled},
-		{"the site's word for it", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":big"), "1xvolta", labelled},
-		{"a slice", strings.ReplaceAll(dump("volta", 4, 64), ":a100", ":1g.5gb"), "1xvolta (doubted)", labelled},
-		{"a study of CPUs", dump("a100") + studyOfCPUs, "8xa100-1cpu 4xa100-1cpu 2xa100-1cpu (doubted)", labelled},
-		{"such a study beside another job", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 8xa100-1cpu 4xa100-1cpu 2xa100-1cpu (doubted)", labelled},
-		{"both without labels", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100 1xa100 md: 8xcore 4xcore 2xcore", runtable.Options{Defaults: map[string]string{}}},
-		{"whole nodes beside cores", dump("a100", 4, 64), "4xa100-16cpu-1gpu", inCores},
-		{"GPUs that were stored as cores", dump("a100", 1, 4, 2, 8), "2xa100-4cpu-1gpu 1xa100-4cpu-1gpu", storedInCores},
-		{"one run of a study that is stored in cores", dump("a100", 1, 4), "4xa100-1cpu", storedInCores},
-		{"both in cores", dump("a100", 1, 4, 2, 8) + otherStudy, "j: 2xa100-4cpu-1gpu 1xa100-4cpu-1gpu md: 8xa100-1cpu 4xa100-1cpu 2xa100-1cpu", inCores},
-	} {
-		g := readGPUs(t, c.dump, c.options)
-		got := ranking(g)
-		if isDoubted := func(r model.Run) bool { return len(r.Doubts) > 0 && r.Workload.Topic().IsLabelled() }; slices.ContainsFunc(g.runs, isDoubted) {
-			got += " (doubted)"
-		}
-		if got != c.want {
-			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
-		}
-	}
-}
-
 // llamaBenchFiles returns tests as llama-bench b9222 writes them with -o json and -o csv. Each has the values that differ from a usual one.
 func llamaBenchFiles(tests ...map[string]any) (asJSON, asCSV string) {
 	usual := []any{
@@ -295,27 +240,17 @@ func TestACountIsNotOfferedAsTheTime(t *testing.T) {
 	}
 }
 
-func TestADumpWarnsOfASizeThatIsNotWhatARunHad(t *testing.T) {
-	const header, warning = "JobName|State|Elapsed|NNodes|NCPUS|AllocTRES\n", "is stored on"
-	row := func(minutes, cpus, gpus int) string {
-		return strings.Replace(fmt.Sprintf("j|COMPLETED|00:%d:00|1|%d|cpu=%[2]d,gres/gpu=%d,node=1\n", minutes, cpus, gpus), "gres/gpu=0,", "", 1)
-	}
-	inNodes, inCores := inLab("machine_type", "a100"), inLab("machine_type", "a100")
-	inCores.Reading = runtable.Reading{Size: "NCPUS", SizeUnit: "cores"}
-	for _, c := range []struct {
-		name, rows, want string
-		options          runtable.Options
-	}{
-		{"no GPU on a whole node", row(10, 64, 4) + row(50, 64, 0), "had no GPU, but is stored on 1xa100", inNodes},
-		{"its remedy", row(10, 64, 4) + row(50, 64, 0), "", inCores},
-		{"a site that does not account for GPUs", row(10, 64, 0) + row(11, 64, 0), "", inNodes},
-		{"a study of CPUs", row(50, 2, 1) + row(30, 4, 1), "had GPUs, but is stored on 2xa100-1cpu", inCores},
-		{"fixed CPUs", row(50, 8, 1) + row(15, 8, 4), "had 8 CPUs, but is stored on 4xa100-8cpu-1gpu", inNodes},
-		{"CPUs for each GPU", row(50, 8, 1) + row(15, 32, 4), "", inNodes},
+func TestLlamaBenchCountsEachGPUOnce(t *testing.T) {
+	const rtx, integrated = "NVIDIA GeForce RTX 4090", "AMD Radeon Graphics (RADV RAPHAEL_MENDOCINO)"
+	for _, c := range []struct{ backends, gpus, want string }{
+		{"CUDA,Vulkan", rtx + ", " + rtx, "1xrtx4090"},
+		{"CUDA,Vulkan", strings.Repeat(rtx+", ", 4) + integrated, "2xrtx4090"},
+		{"Vulkan", rtx + ", " + integrated, "1xrtx4090"},
+		{"CUDA,BLAS,RPC", rtx + ", " + rtx, "2xrtx4090"},
 	} {
-		g := readGPUs(t, header+c.rows, c.options)
-		if g.err != nil || !strings.Contains(g.notes, c.want) || c.want == "" && strings.Contains(g.notes, warning) {
-			t.Errorf("%s: got the error %v and the notes %q, want %q", c.name, g.err, g.notes, c.want)
+		text := fmt.Sprintf(`{"gpu_info": %q, "backends": %q, "devices": "auto", "model_type": "qwen", "n_prompt": 0, "n_gen": 128, "avg_ts": 150}`, c.gpus, c.backends)
+		if g := readGPUs(t, text, runtable.Options{}); len(g.runs) != 1 || g.runs[0].Configuration.String() != c.want {
+			t.Errorf("%+v: got %+v and %v", c, g.runs, g.err)
 		}
 	}
 }

@@ -25,7 +25,7 @@ const guessedRows = 50_000
 // assumedRate is the unit of a throughput that has none. It does not affect the curve.
 const assumedRate = "units/s"
 
-// Account says how a table was read. Only SizeInTRES, File, Doubt and Checksum are set for one that was read by the names of its columns.
+// Account says how a table was read. Only IsDump, File, Doubt and Checksum are set for one that was read by the names of its columns.
 type Account struct {
 	// Reading is what the user stated, completed by what was guessed.
 	Reading
@@ -47,8 +47,8 @@ type Account struct {
 	AssumesOneNode bool `json:"assumes_one_node,omitempty"`
 	// SizeInGPUModel is true if the cells of the models count their GPUs, as in "2x RTX 4090".
 	SizeInGPUModel bool `json:"size_in_gpu_model,omitempty"`
-	// SizeInTRES is true if runs are sized by the GPUs in the column AllocTRES of sacct.
-	SizeInTRES bool `json:"size_in_tres,omitempty"`
+	// IsDump is true if the rows are those of sacct, whose sizes the daemon derives.
+	IsDump bool `json:"is_dump,omitempty"`
 	// Tool is the program whose output was recognised, such as llama-bench. It decides the reading, which needs no flags.
 	Tool string `json:"tool,omitempty"`
 	// Job is the name that the file gave to its rows, or "" if they had one.
@@ -99,7 +99,6 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		return nil, err
 	}
 	header := in.header()
-	t.hasTRES = slices.ContainsFunc(header, isTRESColumn)
 	t.useLlamaBench(header, s)
 	named, _, err := matchColumns(header, t.planOptions(), t.presets)
 	if err != nil {
@@ -110,7 +109,11 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 	if len(records) == 0 {
 		return nil, s.whyNoRows(header)
 	}
+	t.account.IsDump = named.dump != nil
 	t.findMachineColumn(named, records)
+	if t.account.IsDump {
+		return s, t.completeLabels(named, records, nil)
+	}
 	var models *guess.Column
 	if name := cmp.Or(t.opts.gpuColumn, t.findGPUModels(named, header, records)); name != "" && !t.keepsSeriesOfModels(named, header, records, name) {
 		models = new(columnOf(header, records, named.raw[name]))
@@ -124,11 +127,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 	if err := t.guessTime(named, header, columns, records); err != nil {
 		return nil, withHintForFormat(err, in.file)
 	}
-	switch {
-	case named.isStated("nodes"):
-	case t.leavesSizeToTRES(named, records):
-		t.guessSizeWithoutGPUs(named, columns)
-	default:
+	if !named.isStated("nodes") {
 		if err := t.guessSize(named, header, columns, records, models); err != nil {
 			return nil, withHintForFormat(withHintForGPUs(err, columns), in.file)
 		}

@@ -36,7 +36,7 @@ func (t *Table) completeLabels(named *plan, records [][]string, models *guess.Co
 	t.account.Unconfirmed = t.account.Unconfirmed || len(t.account.Missing) > 0
 
 	hasJob := named.provides("job")
-	if name, inFile := named.nameOf("job"); inFile && !named.isStated("job") && t.namesEachSize(named, records) {
+	if name, inFile := named.nameOf("job"); inFile && !named.isStated("job") && named.dump == nil && t.namesEachSize(named, records) {
 		t.excluded, t.account.Unusable = append(t.excluded, name), append(t.account.Unusable, name)
 		hasJob, t.account.Unconfirmed = named.constants["job"] != "", true
 	}
@@ -47,6 +47,7 @@ func (t *Table) completeLabels(named *plan, records [][]string, models *guess.Co
 		return fmt.Errorf("%w: the table has no column job, and no file name to take it from; add --job NAME", ErrHeader)
 	}
 	defaults["job"] = t.account.Job
+	t.account.Unconfirmed = t.account.Unconfirmed || named.dump != nil // its rows may be of many jobs
 	return nil
 }
 
@@ -133,6 +134,7 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 	}
 	unit := heading.Nodes
 	switch {
+	case named.dump != nil:
 	case t.opts.Reading.Size != "":
 		unit = t.opts.Reading.unit()
 	case t.opts.cellsCountGPUs:
@@ -153,8 +155,8 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 func (t *Table) standInFor(unit heading.Unit) string {
 	name := standIns[unit]
 	cpus := []string{standIns[heading.Cores], standIns[heading.Ranks]}
-	if stored := t.storedOnOfTable(); slices.Contains(cpus, name) && slices.Contains(cpus, stored) {
-		return stored
+	if slices.Contains(cpus, name) && slices.Contains(cpus, t.storedOnOfTable()) {
+		return t.storedOnOfTable()
 	}
 	return name
 }
@@ -173,7 +175,7 @@ func (t *Table) cloudOf(records [][]string, machineType func(record []string) st
 		return ""
 	}
 	clouds := append([]string{model.Unlabelled}, t.opts.Clouds...) // executor shapes need no cloud
-	if t.hasTRES {                                                 // a partition may have the name of a stand-in, such as gpu
+	if t.account.IsDump {                                          // a partition may have the name of a stand-in, such as gpu
 		clouds = append(clouds[1:], model.Unlabelled)
 	}
 	for _, cloud := range clouds {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model/gpu"
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // llama-bench writes one row for each test, with about 40 settings. Its gpu_info lists the GPUs of the machine, and other
@@ -54,6 +55,8 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 	}
 	if devices != "" && devices != "auto" {
 		used = selectDevices(used, strings.Split(devices, "/"))
+	} else {
+		used = defaultDevices(used, b.cell(record, "backends"))
 	}
 	shares := strings.Split(b.cell(record, "tensor_split"), "/")
 	hasShare := func(share string) bool {
@@ -76,6 +79,28 @@ func (b llamaBench) gpusIn(record []string) runGPUs {
 		return runGPUs{len(used), strings.Join(used, "+")}
 	}
 	return runGPUs{len(used), used[0]}
+}
+
+var (
+	gpuBackend    = lazyregexp.New(`(?i)cuda|rocm|hip|musa|vulkan|sycl|opencl|metal`)
+	integratedGPU = lazyregexp.New(`(?i)radeon(\(tm\))? (\d{3}m\b|(vega \d+ )?graphics)|intel(\(r\))? ((u?hd|iris\S*( xe)?|xe|arc(\(tm\))?) )?graphics|llvmpipe`)
+)
+
+// defaultDevices returns the GPUs that llama.cpp uses unless it is told otherwise. Each backend lists the GPUs that it can
+// drive, but each GPU is used once, and an integrated one only if there is no other.
+func defaultDevices(listed []string, backends string) (used []string) {
+	if discrete := slices.DeleteFunc(slices.Clone(listed), integratedGPU.MatchString); len(discrete) > 0 {
+		listed = discrete
+	}
+	listings, seen := max(len(gpuBackend.FindAllString(backends, -1)), 1), map[string]int{}
+	for _, name := range listed {
+		model := gpu.Parse(name) // backends spell one card differently
+		if seen[model]%listings == 0 {
+			used = append(used, name)
+		}
+		seen[model]++
+	}
+	return used
 }
 
 // selectDevices returns the GPUs at the indexes that end some names, such as CUDA1. It returns all if there is no such GPU.
@@ -138,6 +163,7 @@ func (t *Table) useLlamaBench(header []string, s *sample) {
 		r.Size, r.SizeUnit = "n_threads", "threads"
 	}
 	tests := slices.Clone(r.Series)
+	var ignored []string
 	inFile := func(name string) string { return lower(header[b[name]]) }
 	for _, name := range header {
 		name = llamaName(name)
@@ -147,9 +173,10 @@ func (t *Table) useLlamaBench(header []string, s *sample) {
 		case !isResult && !t.isDismissed(inFile(name)) && b.isSwept(records, name, append(slices.Clone(tests), r.Size)):
 			r.Series = append(r.Series, name)
 		default:
-			t.opts.Ignore, t.excluded = append(slices.Clone(t.opts.Ignore), inFile(name)), append(t.excluded, inFile(name))
+			ignored = append(ignored, inFile(name))
 		}
 	}
+	t.opts.Ignore, t.excluded = slices.Concat(t.opts.Ignore, ignored), append(t.excluded, ignored...)
 	for i, name := range r.Series {
 		r.Series[i] = inFile(name)
 	}

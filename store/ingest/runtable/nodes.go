@@ -55,6 +55,9 @@ func (p *plan) planNodes(header []string, opts Options) error {
 	if opts.PerNode < 0 {
 		return fmt.Errorf("%w: --per-node must be a positive number", ErrOptions)
 	}
+	if p.dump != nil {
+		return nil
+	}
 	if opts.Reading.Size != "" {
 		return p.planSize(header, opts)
 	}

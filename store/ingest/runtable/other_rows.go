@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	reasonSummary = "a totals row"
-	reasonStep    = "a step of a Slurm job, which is part of that job's run"
+	reasonSummary   = "a totals row"
+	reasonStep      = "a step of a Slurm job, which is part of that job's run"
+	reasonComponent = "a component of a heterogeneous Slurm job, which no single size describes"
 )
 
 // otherRows recognises the rows that are no runs, even if they could be read as one.
@@ -61,6 +62,9 @@ func (o *otherRows) whyNoRun(record []string) string {
 	if o.jobIDAt != absent && o.isStep(value(record, o.jobIDAt)) {
 		return reasonStep
 	}
+	if id, offset, isComponent := strings.Cut(value(record, o.jobIDAt), "+"); isComponent && isDigits(id) && isDigits(offset) {
+		return reasonComponent
+	}
 	at := summaryLabelAt(record)
 	if at == absent || o.labelled[at] {
 		return ""
@@ -103,3 +107,5 @@ var summaryLabels = []string{"total", "totals", "grand total", "subtotal", "sum"
 func isSummaryLabel(cell string) bool {
 	return slices.Contains(summaryLabels, strings.TrimSuffix(lower(cell), ":"))
 }
+
+func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }

@@ -27,6 +27,8 @@ type countShape struct {
 	// true if some count is no multiple of it, or cannot be physical cores.
 	halfNode float64
 	uneven   bool
+	// statesCPUs is true if the counts are allocations, so that the daemon can convert the job's other runs.
+	statesCPUs bool
 }
 
 // chooseParts finds the jobs whose sizes count cores, ranks or GPUs instead of nodes: those that are stored
@@ -45,7 +47,7 @@ func (t *Table) chooseParts(p *plan, s *sample) {
 		inParts := shape.partial && !physical || c.besideNodes
 		if stored := t.storedMachine(p.storedJob(job)); stored != "" {
 			correctsSize := inParts && t.opts.Reading.Size != ""
-			inParts = catalog.IsPart(stored) || correctsSize
+			inParts = catalog.IsPart(stored) || correctsSize || inParts && shape.statesCPUs
 			c.storedParts[job], _ = catalog.ParsePart(stored) // a whole node gives the zero value
 		}
 		if inParts {
@@ -73,14 +75,6 @@ func (t *Table) storedMachine(job string) string {
 	return ""
 }
 
-// isStoredOnStandIn reports whether [Options.StoredOn], which must not be nil, gives a stand-in.
-func (t *Table) isStoredOnStandIn(job string) bool {
-	if t.opts.IsStoredOnStandIn == nil {
-		return catalog.IsStandIn(model.Unlabelled, t.opts.StoredOn(job))
-	}
-	return t.opts.IsStoredOnStandIn(job)
-}
-
 func (p *plan) countShapes(s *sample) map[string]countShape {
 	c, shapes := p.counted, map[string]countShape{}
 	for _, row := range s.rows {
@@ -99,9 +93,28 @@ func (p *plan) countShapes(s *sample) map[string]countShape {
 		if math.Mod(total, perNode) != 0 {
 			shape.halfNode = half
 		}
+		shape.statesCPUs = c.countsCPUsOf(node)
 		shapes[r.Workload.Job] = shape
 	}
 	return shapes
+}
+
+// countsCPUsOf reports whether a count can only be the CPUs that a run had of a machine type, with nothing else on it.
+func (c *countColumn) countsCPUsOf(node NodeSize) bool {
+	isDivided := c.perNode > 0 || c.perNodeAt != absent || c.besideNodes || c.mappedToNodes
+	return c.unit == heading.Cores && !isDivided && node.Cores > 1 && node.GPUs == 0 && !node.Threads
+}
+
+// allocationOfCores returns what a valid row of a table of cores had, and otherwise the zero value.
+func (p *plan) allocationOfCores(record []string, r model.Run) model.Allocation {
+	node := p.get(record, "machine_type")
+	_, isExecutor := model.ParseExecutorShape(node)
+	r.Configuration.MachineType = node
+	if p.counted == nil || isExecutor || catalog.IsPart(node) || !p.counted.countsCPUsOf(p.counted.sizeOf(r)) {
+		return model.Allocation{}
+	}
+	cpus, _ := p.count(plainName(p.get(record, "nodes"))) // a larger count stays a size in nodes
+	return model.Allocation{CPUs: cpus}
 }
 
 // mayCountPhysicalCores is false if the user, the table or the machine type settles what fills a node.
@@ -144,7 +157,7 @@ func (c *countColumn) notes() []string {
 
 // configuration reads the size of a row, whose workload and machine type r already has.
 func (p *plan) configuration(record []string, r model.Run) (size model.Configuration, err error) {
-	if inParts, isInParts := p.sizeInParts(record); isInParts {
+	if inParts, isInParts := p.sizeInGPUs(record); isInParts {
 		return inParts, nil
 	}
 	size = r.Configuration

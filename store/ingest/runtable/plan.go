@@ -63,7 +63,7 @@ func Columns() []Column {
 		Column{timeLimitColumn, false, "the time limit that the run had in Slurm, in seconds"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
-		Column{"run_size_without_gpus", false, "the size in nodes or cores, such as 64xcore, of a run that counts GPUs and has no machine type"},
+		Column{"run_allocation", false, "the nodes, CPUs and GPUs from which the run's size is derived, as karasu export writes them"},
 		Column{"run_doubt", false, "why the run may not be comparable with the job's others, so that it needs approval before publishing"})
 	return append(cols, Column{argumentPrefix + "<name>", false, "a job argument or input property, such as arg.iterations; empty is unknown"})
 }
@@ -112,6 +112,8 @@ type plan struct {
 	series      []seriesColumn
 
 	glue glueColumns
+	// dump is nil unless the table is one of sacct.
+	dump *dumpColumns
 	// gpus is nil unless a column names each run's GPU.
 	gpus *gpuColumn
 	// llamaBench is that of the [Options].
@@ -122,7 +124,7 @@ type plan struct {
 func (p *plan) continueFrom(earlier *plan) {
 	p.states = earlier.states
 	if p.gpus != nil && earlier.gpus != nil {
-		p.gpus.parts, p.gpus.gpuJobs = earlier.gpus.parts, earlier.gpus.gpuJobs
+		p.gpus.parts = earlier.gpus.parts
 	}
 	if p.counted != nil && earlier.counted != nil {
 		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes
@@ -203,6 +205,7 @@ func matchColumns(header []string, opts Options, presets []*Mapping) (*plan, *Ma
 	p.mapped = slices.AppendSeq(slices.Collect(maps.Values(given)), maps.Keys(m.Columns))
 	p.recognise(opts.Ignore)
 	p.applyReading(opts.Reading, names)
+	p.planDump(opts)
 	return p, m, nil
 }
 

@@ -51,11 +51,14 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if err := t.checkTimeOrRate(p, s, in.header(), stated); err != nil {
 		return nil, nil, err
 	}
-	t.chooseGPUJobs(p, s, stated)
 	t.chooseCellReadings(p, s)
 	t.chooseGPUParts(p, s)
+	t.account.IsDump = p.dump != nil
 	if t.mayGuess() {
 		t.identify(p, s)
+	}
+	if t.mayGuess() && !t.account.IsDump {
+		p.unifyCommands(s)
 		t.reviewTimeUnit(p, s)
 		if t.isIncomplete && len(t.opts.Reading.Series) == 0 {
 			t.guessSeries(p, s, in)
@@ -68,7 +71,6 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if c := p.counted; c != nil && c.dividesByThreads() {
 		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
-	t.noteGPUParts(p)
 	t.noteUnusedGPUCount(p, s)
 	t.chooseParts(p, s)
 	t.reviewOutcomes(p, s)

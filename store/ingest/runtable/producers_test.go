@@ -84,18 +84,19 @@ func TestQuotesInSacctOutputChangeNoRow(t *testing.T) {
 }
 
 func TestARuntimeThatMayNotCoverItsRunIsMarked(t *testing.T) {
-	const attempts, times = "JobID|State|Elapsed|NNodes\n", "start,end,nodes\n"
+	const times = "start,end,nodes\n"
+	const noDump = "JobID|State|Elapsed|NNodes|Site\n" // the daemon joins the attempts in a dump
 	berlin := inZone(t, "Europe/Berlin")
 	for _, c := range []struct {
 		name, text string
 		options    runtable.Options
 		want, note string
 	}{
-		{"a requeue", attempts + "13|COMPLETED|02:50:00|4\n14|REQUEUED|01:10:00|8\n14|COMPLETED|01:05:00|8\n", berlin, "measured restarted", "1 run was restarted"},
-		{"the latest attempt first", attempts + "14|COMPLETED|01:05:00|8\n14|NODE_FAIL|01:10:00|8\n", berlin, "restarted", "line 2"},
-		{"an attempt that never ran", attempts + "14|NODE_FAIL|00:00:00|8\n14|COMPLETED|01:05:00|8\n", berlin, "measured", ""},
-		{"the ID of a recurring job", attempts + "7|PREEMPTED|00:10:00|8\n7|COMPLETED|01:05:00|8\n7|COMPLETED|01:06:00|8\n", berlin, "measured measured", ""},
-		{"ignored IDs", attempts + "14|REQUEUED|01:10:00|8\n14|COMPLETED|01:05:00|8\n", runtable.Options{Ignore: []string{"JobID"}}, "measured", ""},
+		{"a requeue", noDump + "13|COMPLETED|02:50:00|4|x\n14|REQUEUED|01:10:00|8|x\n14|COMPLETED|01:05:00|8|x\n", berlin, "measured restarted", "1 run was restarted"},
+		{"the latest attempt first", noDump + "14|COMPLETED|01:05:00|8|x\n14|NODE_FAIL|01:10:00|8|x\n", berlin, "restarted", "line 2"},
+		{"an attempt that never ran", noDump + "14|NODE_FAIL|00:00:00|8|x\n14|COMPLETED|01:05:00|8|x\n", berlin, "measured", ""},
+		{"the ID of a recurring job", noDump + "7|PREEMPTED|00:10:00|8|x\n7|COMPLETED|01:05:00|8|x\n7|COMPLETED|01:06:00|8|x\n", berlin, "measured measured", ""},
+		{"ignored IDs", noDump + "14|REQUEUED|01:10:00|8|x\n14|COMPLETED|01:05:00|8|x\n", runtable.Options{Ignore: []string{"JobID"}}, "measured", ""},
 		{"a count of restarts", "JobID|Restarts|Elapsed|NNodes\n1|0|01:00:00|2\n2|1|00:10:00|4\n", berlin, "measured restarted", "line 3"},
 		{"a repeated hour", times + "2026-10-25T01:00:00,2026-10-25T02:20:00,2\n2026-10-25T02:20:10,2026-10-25T03:02:10,1\n", berlin, "ambiguous ambiguous", "2 runs"},
 		{"an end before its start", times + "2026-10-25T02:40:00,2026-10-25T02:15:00,2\n", berlin, "ambiguous", "duration_s"},

@@ -1,6 +1,8 @@
 package runtable
 
 import (
+	"slices"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
@@ -13,12 +15,12 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	if t.opts.OnReread == nil {
 		return
 	}
-	if _, isInParts := p.sizeInParts(record); isInParts {
-		for _, size := range p.sizesWithoutGPUs(record) {
+	if _, isInGPUs := p.sizeInGPUs(record); isInGPUs {
+		g, _ := p.cellGPUsOf(record)
+		for _, node := range slices.Compact([]string{p.get(record, "machine_type"), plainName(p.resolve(record, "machine_type", maxExpansion))}) {
 			former := r
-			if former.Configuration = size; size != r.Configuration {
-				t.opts.OnReread(Reread{r, former})
-			}
+			former.Configuration = model.Configuration{MachineType: node, ScaleOut: g.nodes}
+			t.opts.OnReread(Reread{r, former})
 		}
 	}
 	former, wasValid := p.formerReading(record, r)

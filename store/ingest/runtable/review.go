@@ -37,15 +37,16 @@ func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
 
 // hiddenSize finds the count that a study varies on a constant number of nodes.
 func (p *plan) hiddenSize(rows completedRows, header []string, unused []guess.Column) (_ guess.Size, found bool) {
-	countsGPUs := p.gpus != nil && p.gpus.countsRuns || p.isSizedByGPUs(rows.records)
-	if p.isStated("nodes") || countsGPUs || !p.hasOneSize(rows) {
+	countsGPUs := p.gpus != nil && p.gpus.countsRuns
+	hasOtherSize := func(r guess.Run) bool { return r.Size != rows.runs[0].Size }
+	if p.isStated("nodes") || countsGPUs || slices.ContainsFunc(rows.runs, hasOtherSize) {
 		return guess.Size{}, false
 	}
 	times := make([]float64, len(rows.runs))
 	for i, r := range rows.runs {
 		times[i] = r.Seconds
 	}
-	if p.gpus != nil && !p.gpus.isTRES {
+	if p.gpus != nil {
 		unused = besideGPUModels(unused, columnOf(header, rows.records, p.gpus.at))
 	}
 	columns := append(slices.Clone(unused), columnOf(header, rows.records, p.at["nodes"]))
@@ -58,19 +59,6 @@ func (p *plan) hiddenSize(rows completedRows, header []string, unused []guess.Co
 	return size, !slices.ContainsFunc(rows.jobs, func(job string) bool { return !varying[job] })
 }
 
-// hasOneSize reports whether all rows have the same. In a dump, that is their nodes, since only some jobs may count GPUs.
-func (p *plan) hasOneSize(rows completedRows) bool {
-	sizes := map[int]bool{}
-	for i, record := range rows.records {
-		size := rows.runs[i].Size
-		if p.gpus.isOfDump() {
-			size, _ = p.count(plainName(p.get(record, "nodes"))) // an invalid row is reported when it is read
-		}
-		sizes[size] = true
-	}
-	return len(sizes) == 1
-}
-
 // resize returns a plan with another size. If that would reject a row or change the unit of a stored job, it keeps
 // the plan, holds the jobs and says how to state the size.
 func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, size guess.Size) *plan {
@@ -81,9 +69,6 @@ func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, 
 	countsParts := err == nil && resized.counted != nil && knowsMachines
 	if countsParts {
 		resized.locale, resized.formatted, resized.units, resized.rate = p.locale, p.formatted, p.units, p.rate
-		if resized.gpus.isOfDump() {
-			t.chooseGPUParts(resized, s)
-		}
 		t.chooseParts(resized, s)
 	}
 	if countsParts && t.acceptsAll(resized, rows) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
@@ -21,9 +20,9 @@ type skipError struct {
 
 func (e *skipError) Error() string { return "is ignored: " + e.reason }
 
-// value returns the text at a position; a row may be shorter than the header.
+// value returns the text at a position; that may be absent, and a row may be shorter than the header.
 func value(record []string, i int) string {
-	if i >= len(record) {
+	if i == absent || i >= len(record) {
 		return ""
 	}
 	return strings.TrimSpace(record[i])
@@ -31,7 +30,7 @@ func value(record []string, i int) string {
 
 // get returns a value of a row, or the constant of a column that the file lacks.
 func (p *plan) get(record []string, column string) string {
-	if len(p.sizeFactors) > 1 && column == "nodes" && p.standInOf(record) == "" {
+	if len(p.sizeFactors) > 1 && column == "nodes" {
 		return p.sizeProduct(record)
 	}
 	text := p.resolve(record, column, maxExpansion)
@@ -41,10 +40,6 @@ func (p *plan) get(record []string, column string) string {
 	switch {
 	case column == "runtime_s" && guess.IsOutOfMemory(text):
 		return "" // it is the row's outcome
-	case column == "machine_type" && p.standInOf(record) != "":
-		return p.standInOf(record)
-	case column == "nodes" && p.standInOf(record) != "":
-		return strconv.Itoa(p.gpus.gpusIn(record).count)
 	case p.gpus != nil && column == "machine_type":
 		return p.gpus.machineType(p.infrastructureOf(record), plainName(text), record)
 	case p.gpus != nil && column == "nodes":
@@ -59,6 +54,9 @@ func (p *plan) resolve(record []string, column string, depth int) string {
 	}
 	if depth == 0 || p.constants[column] == "" {
 		return ""
+	}
+	if constant := p.constants[column]; !strings.Contains(constant, "{") {
+		return strings.TrimSpace(constant)
 	}
 	return strings.TrimSpace(expand(p.constants[column], func(name string) string {
 		if i, has := p.raw[name]; has {
@@ -78,6 +76,9 @@ func (p *plan) positions() []int {
 	used = append(used, p.sizeFactors...)
 	if p.gpus != nil {
 		used = append(used, p.gpus.at)
+	}
+	if p.dump != nil {
+		used = append(used, p.dump.positions()...)
 	}
 	for _, c := range p.series {
 		used = append(used, c.at)
@@ -123,7 +124,13 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if r.Workload.InputBytes, err = p.size(get("input_bytes")); err != nil {
 		return r, field("input_bytes", err)
 	}
-	if r.Configuration, err = p.configuration(record, r); err != nil {
+	if p.dump != nil {
+		err = p.allocate(record, &r)
+	} else {
+		r.Configuration, err = p.configuration(record, r)
+		r.Allocation = p.allocationOfCores(record, r)
+	}
+	if err != nil {
 		return r, field("nodes", err)
 	}
 	if r.Start, err = p.start(get("start")); err != nil {
@@ -155,9 +162,9 @@ func (p *plan) run(record []string) (model.Run, error) {
 func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	r.Doubts = model.ParseDoubts(plainName(p.get(record, "run_doubt"))).With(p.doubtedSuccess(record, r.Outcome))
 	r.GPUModel = plainName(p.get(record, "run_gpu_model"))
-	if s := p.get(record, "run_size_without_gpus"); !units.IsNull(s) {
-		if r.SizeWithoutGPUs, err = model.ParseConfiguration(s); err != nil {
-			return field("run_size_without_gpus", err)
+	if s := p.get(record, "run_allocation"); !units.IsNull(s) {
+		if r.Allocation, err = model.ParseAllocation(s); err != nil {
+			return field("run_allocation", err)
 		}
 	}
 	if r.TimeLimitSeconds, err = p.timeLimit(record); err != nil {

@@ -1,12 +1,15 @@
 package runtable
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // isSacctHeader recognises a dump of sacct by its columns, even if it lacks a size or is from sacct --json.
@@ -21,18 +24,19 @@ func isSacctHeader(names []string) bool {
 }
 
 // endingsByPrecedence are the states that a job takes from its steps. A later one explains an earlier one.
-// CANCELLED is missing, because that is also how a script's servers and monitors end.
 var endingsByPrecedence = []string{"COMPLETED", "FAILED", "TIMEOUT", "OUT_OF_MEMORY"}
 
 // stepEndings reads the rows of sacct, and gives each job the ending of the steps that follow it. Slurm marks only the
 // step that it has killed, so the job's own row says FAILED, or COMPLETED if the script went on.
 type stepEndings struct {
 	source        func() ([]string, int, error)
+	plan          *plan
 	idAt, stateAt int
 	// ahead has the steps of the latest job, and then the row after them.
 	ahead []sampledRow
-	// ownStates has the state of each job that has been given another, by its place.
-	ownStates map[int]string
+	// endings has what the steps show of each job that has an unsuccessful one, by its place. changed counts the new states.
+	endings map[int]model.StepEnding
+	changed int
 }
 
 // withStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
@@ -43,7 +47,7 @@ func (t *Table) withStepEndings(p *plan, source *sample) *sample {
 	if !mayListSteps || !stepsDecideOutcome {
 		return source
 	}
-	t.steps = stepEndings{source: source.next, idAt: p.jobIDAt(), stateAt: stateAt, ownStates: map[int]string{}}
+	t.steps = stepEndings{source: source.next, plan: p, idAt: p.jobIDAt(), stateAt: stateAt, endings: map[int]model.StepEnding{}}
 	return readSample(t.steps.next, len(source.rows))
 }
 
@@ -73,6 +77,7 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	if isStep || !mayTakeEnding {
 		return
 	}
+	var launched [][]string
 	for size := 0; size < maxBytes; {
 		row := s.read()
 		s.ahead = append(s.ahead, row)
@@ -86,10 +91,88 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 		if !isExternOfCompletedJob {
 			rank = max(rank, slices.Index(endingsByPrecedence, value(row.record, s.stateAt)))
 		}
+		if !isWord(step) {
+			launched = append(launched, row.record)
+		}
 	}
-	if state := endingsByPrecedence[rank]; state != own {
-		job.record[s.stateAt], s.ownStates[job.place] = state, own
+	state, ending := endingsByPrecedence[rank], model.StepEnding(0)
+	if state == "COMPLETED" {
+		ending = s.endingOfKilled(job.record, launched)
 	}
+	if ending == model.StepFailed {
+		state = "FAILED"
+	}
+	if state != own {
+		job.record[s.stateAt], ending = state, model.StepFailed
+		s.changed++
+	}
+	if ending != 0 {
+		s.endings[job.place] = ending
+	}
+}
+
+// endingOfKilled judges the cancelled steps of a completed job, as a study does with a trial. Such a step was the program,
+// unless it was a server, which runs until its job ends, or a monitor, which is stopped once the program has completed.
+func (s *stepEndings) endingOfKilled(job []string, launched [][]string) (ending model.StepEnding) {
+	if !slices.ContainsFunc(launched, func(step []string) bool { return strings.HasPrefix(value(step, s.stateAt), "CANCELLED") }) {
+		return 0
+	}
+	jobSeconds, jobEnd := s.timesOf(job)
+	isLong := func(step []string) bool {
+		seconds, _ := s.timesOf(step)
+		return 2*seconds > jobSeconds
+	}
+	programCompleted := slices.ContainsFunc(launched, func(step []string) bool { return value(step, s.stateAt) == "COMPLETED" && isLong(step) })
+	exitAt, hasExitCodes := s.plan.raw["exitcode"]
+	for _, step := range launched {
+		state := value(step, s.stateAt)
+		if !strings.HasPrefix(state, "CANCELLED") {
+			continue
+		}
+		signal := ""
+		if hasExitCodes {
+			_, signal, _ = strings.Cut(value(step, exitAt), ":")
+		}
+		seconds, end := s.timesOf(step)
+		knowsEnds := !end.IsZero() && !jobEnd.IsZero()
+		// The times are whole seconds, so a step that ends with its job may be recorded one earlier.
+		endedWithJob := knowsEnds && jobEnd.Sub(end) <= time.Second
+		outlastedJob := knowsEnds && end.After(jobEnd) || seconds > jobSeconds
+		wasServer := strings.HasPrefix(state, "CANCELLED by") || outlastedJob || signal == terminated && endedWithJob
+		wasMonitor := programCompleted && isLong(step) && slices.Contains([]string{"", "2", "9", terminated}, signal)
+		lacksEvidence := !hasExitCodes && (endedWithJob || !knowsEnds) || signal == terminated && !knowsEnds
+		switch {
+		case wasServer, wasMonitor:
+			ending = cmp.Or(ending, model.StepExcused)
+		case lacksEvidence:
+			ending = model.StepSignalled
+		default:
+			return model.StepFailed
+		}
+	}
+	return ending
+}
+
+// terminated is SIGTERM, with which Slurm ends the steps that outlast their script.
+const terminated = "15"
+
+// timesOf returns the runtime and the end of a job or a step. Each is zero if it is unknown.
+func (s *stepEndings) timesOf(record []string) (seconds float64, end time.Time) {
+	p := s.plan
+	start, _ := p.start(plainName(p.get(record, "start")))
+	seconds, _ = p.runtime(record, start, model.OK)
+	if cell := value(record, p.endAt); !units.IsNull(cell) {
+		end, _ = p.start(cell)
+	} else if !start.IsZero() {
+		end = start.Add(time.Duration(seconds * float64(time.Second)))
+	}
+	return seconds, end
+}
+
+// isSignalled reports whether an exit code such as 0:9 has a signal.
+func isSignalled(exitCode string) bool {
+	_, signal, _ := strings.Cut(exitCode, ":")
+	return signal != "" && signal != "0"
 }
 
 // showsFailedStep reads DerivedExitCode, which [plan.outcome] does not yet know while the table's series are sought.
@@ -98,21 +181,8 @@ func (p *plan) showsFailedStep(record []string) bool {
 	return has && stepFailure.MatchString(value(record, at))
 }
 
-// reportOwnState passes on the outcome that a valid row has without its steps, under which an earlier import may have stored it.
-func (t *Table) reportOwnState(p *plan, record []string, place int, run model.Run) {
-	own, wasChanged := t.steps.ownStates[place]
-	if !wasChanged || t.opts.OnDoubt == nil {
-		return
-	}
-	record = slices.Clone(record)
-	record[t.steps.stateAt] = own
-	if other, err := p.outcome(record); err == nil && other != run.Outcome {
-		t.opts.OnDoubt(Doubt{Column: "state", Basis: Chosen, Run: run, Other: other})
-	}
-}
-
 func (t *Table) noteStepEndings() {
-	if jobs := len(t.steps.ownStates); jobs > 0 {
+	if jobs := t.steps.changed; jobs > 0 {
 		t.note("using the state of an unsuccessful step for %s; if the script recovers from such steps, export only its jobs with sacct --allocations", english.Plural(jobs, "job", ""))
 	}
 }

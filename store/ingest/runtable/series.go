@@ -70,7 +70,7 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 	for _, record := range s.runRecords(p) {
 		outcome, _ := p.outcome(record) // an invalid row is reported when it is read
 		size, _ := p.count(plainName(p.get(record, "nodes")))
-		if inParts, isInParts := p.sizeInParts(record); isInParts {
+		if inParts, isInParts := p.sizeInGPUs(record); isInParts {
 			size = inParts.ScaleOut
 		}
 		start, _ := p.start(plainName(p.get(record, "start")))
@@ -130,7 +130,7 @@ func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) {
 	if unit := t.opts.Reading.unit(); unit == heading.Threads || unit == heading.Cores {
 		candidates = slices.DeleteFunc(candidates, func(c guess.Column) bool { return c.IsFactorOfSize(rows.runs) })
 	}
-	split := guess.SeriesOf(rows.runs, t.withoutSeriesOfCountedGPUs(p, rows, candidates))
+	split := guess.SeriesOf(rows.runs, candidates)
 	series = append(series, split.Columns...)
 	if split.After >= guess.ClearRatio && !p.provides("input_bytes") {
 		t.note("runs on one size typically differ by a factor of %.1f, and no column explains it; "+

@@ -32,7 +32,7 @@ func (t *Table) checkTimeOrRate(p *plan, s *sample, header []string, stated Read
 	if !slices.ContainsFunc(records, hasBareNumber) {
 		return nil
 	}
-	comparesModels := p.gpus != nil && !p.gpus.isTRES
+	comparesModels := p.gpus != nil
 	lacksCheck := t.account.AssumesOneNode || t.opts.Reading.countsGPUs() || t.hasGPUMachines(p, records)
 	isGuessed := stated.Time == ""
 	if !comparesModels && !(isGuessed && (lacksCheck || guess.Rises(p.completedRows(s, "machine_type").runs))) {

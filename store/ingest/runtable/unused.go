@@ -84,7 +84,7 @@ type checkedColumn struct {
 // checkedColumns lists the unused columns that the user has not ignored. Parquet decodes only the
 // columns that are wanted, so there the name must suggest a contradiction.
 func (t *Table) checkedColumns(p *plan, in *partitioned) []checkedColumn {
-	if !t.opts.CheckEqualWork && t.opts.OnContradiction == nil {
+	if isUnwanted := !t.opts.CheckEqualWork && t.opts.OnContradiction == nil; isUnwanted || p.dump != nil {
 		return nil
 	}
 	_, isParquet := in.file.(*parquetRows)

@@ -31,16 +31,18 @@ type resolution string
 const (
 	// replaced is a run whose stored values are gone.
 	replaced resolution = "replaced"
-	// keptBoth is a run that now has the row beside it, and that --replace would delete.
+	// keptBoth is a run that no longer counts beside its row, and that --replace would delete.
 	keptBoth resolution = "kept_both"
 	// keptAsRepeat is a run that now has the row beside it, and that no row identifies.
 	keptAsRepeat resolution = "kept_as_repeat"
-	// keptResized is a run that now has its row beside it on another size, and that --replace would delete.
+	// keptResized is like that for a row on another size.
 	keptResized resolution = "kept_resized"
-	// keptOtherSize is like that, but the row may be another run, so --replace would not.
+	// keptOtherSize is a run with a row on another size, which may be another run. Both count.
 	keptOtherSize resolution = "kept_other_size"
 	// keptStored is an application whose row was not stored, and that --replace would replace.
 	keptStored resolution = "kept_stored"
+	// keptAttempt is a run of a dump that its row contradicts, and that --replace would correct.
+	keptAttempt resolution = "kept_attempt"
 	// keptLog is an application that stays as its stored log describes it.
 	keptLog resolution = "kept_log"
 	// keptOutcome is a row that an earlier import read with another outcome, and that was not stored again.
@@ -50,6 +52,8 @@ const (
 	// keptMapping is a row that an earlier import read with other columns or another time zone, and that was not stored again.
 	keptMapping resolution = "kept_mapping"
 )
+
+const rowsCountInstead = "the rows count instead, and karasu runs list still shows the earlier runs"
 
 // columnChoice is the advice for a column that was read in two ways.
 const columnChoice = ` and either {choice}`
@@ -61,8 +65,8 @@ var resolutionTexts = []struct {
 }{
 	{replaced, "replaced %s:", ""},
 	{
-		keptBoth, "the table disagrees with %s of the same job, size and start time:",
-		"both versions now count as runs; if the table is a correction, import it again with --replace",
+		keptBoth, "the table disagrees with %s of the same job and size:",
+		rowsCountInstead,
 	},
 	{
 		keptAsRepeat, "the table has other results for %s of the same job and size:",
@@ -70,7 +74,7 @@ var resolutionTexts = []struct {
 	},
 	{
 		keptResized, "the table has another size for %s:",
-		"both versions now count as runs; if the table is a correction, import it again with --replace",
+		rowsCountInstead,
 	},
 	{
 		keptOtherSize, "the table has the job, start and runtime of %s, but another size:",
@@ -79,6 +83,10 @@ var resolutionTexts = []struct {
 	{
 		keptStored, "the table disagrees with %s of the same application:",
 		"those rows were not stored; if they are corrections, import the table again with --replace",
+	},
+	{
+		keptAttempt, "the dump disagrees with %s of the same Slurm job:",
+		"the stored values were kept; if the rows are corrections, import the dump again with --replace",
 	},
 	{
 		keptLog, "the import disagrees with %s from a log of the same application:",
@@ -126,6 +134,7 @@ type runValues struct {
 	Outcome        string    `json:"outcome"`
 	InputBytes     float64   `json:"input_bytes"`
 	Timing         string    `json:"timing,omitempty"`
+	Allocation     string    `json:"allocation,omitempty"`
 	Doubt          string    `json:"doubt,omitempty"`
 }
 
@@ -143,7 +152,7 @@ func valuesOf(r model.Run) runValues {
 		Job: w.Job, Dataset: w.Dataset, Topic: w.Topic().String(), Arguments: strings.Join(arguments, " "),
 		Configuration: r.Configuration.String(), Start: r.Start.UTC(),
 		RuntimeSeconds: r.RuntimeSeconds, Outcome: r.Outcome.String(), InputBytes: w.InputBytes,
-		Timing: timing, Doubt: r.Doubts.Key(),
+		Timing: timing, Allocation: r.Allocation.String(), Doubt: r.Doubts.Key(),
 	}
 }
 
@@ -242,6 +251,9 @@ func differences(stored, imported runValues) []string {
 	addNumber("input", stored.InputBytes, imported.InputBytes, report.Size, "B")
 	measured := model.TimingMeasured.String()
 	add("timing", cmp.Or(stored.Timing, measured), cmp.Or(imported.Timing, measured))
+	if len(out) == 0 {
+		add("allocation", stored.Allocation, imported.Allocation)
+	}
 	if len(out) == 0 && stored.Doubt != imported.Doubt {
 		add("doubt", cmp.Or(stored.Doubt, "none"), cmp.Or(imported.Doubt, "none"))
 	}

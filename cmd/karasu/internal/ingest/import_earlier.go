@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
@@ -27,18 +28,29 @@ type earlierReadings struct {
 func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *ingest.Staged, table *comparedTable) (conflict.Comparison, earlierReadings, error) {
 	var earlier earlierReadings
 	var candidates []model.Run
+	if table.account.IsDump && table.account.ByNames() { // the daemon recognises its runs, and only a guess has other jobs
+		table.jobs = comparedJobs{}
+	}
 	withoutGuesses := func(yield func(model.Run, error) bool) {
 		for run, err := range table.jobs.storedRuns(a.Ctx, daemon) {
 			isGuessed := run.Doubts.Has(model.DoubtGuessedReading)
 			if table.rowJobs[run.Workload.Job] && (isGuessed || !table.account.ByNames()) {
 				candidates = append(candidates, run)
 			}
-			if !isGuessed && !yield(run, err) {
+			isLeftToDaemon := table.account.IsDump || run.Allocation.FromDump && !c.Replace
+			if isCompared := !isGuessed && !isLeftToDaemon; (isCompared || err != nil) && !yield(run, err) {
 				return
 			}
 		}
 	}
-	compared, err := conflict.Find(stagedRows(staged), withoutGuesses, table.doubts, table.reread, table.zone)
+	rowsWithoutDumps := func(yield func(model.Run, error) bool) {
+		for row, err := range stagedRows(staged) {
+			if !row.Allocation.FromDump && !yield(row, err) {
+				return
+			}
+		}
+	}
+	compared, err := conflict.Find(rowsWithoutDumps, withoutGuesses, table.doubts, table.reread, table.zone)
 	if err != nil {
 		return compared, earlier, err
 	}
@@ -58,7 +70,12 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 	// A stored run that equals its confirmed row is left to the usual comparison, which also updates its standing.
 	isSettled := map[string]bool{}
 	for _, pair := range pairs {
-		isSettled[pair.Stored[0].ID()] = earlier.add(pair, c.Replace, table)
+		stored, row := pair.Stored[0], pair.Rows[0]
+		isSameAttempt := len(pair.Stored) == 1 && stored.Start.Equal(row.Start) && stored.Runtime().Round(time.Second) == row.Runtime().Round(time.Second)
+		if changesJob := isSameAttempt && stored.Workload.Job != row.Workload.Job; row.Allocation.FromDump && !changesJob {
+			continue
+		}
+		isSettled[stored.ID()] = earlier.add(pair, c.Replace, table)
 	}
 	compared.Conflicts = slices.DeleteFunc(compared.Conflicts, func(found conflict.Conflict) bool {
 		return slices.ContainsFunc(found.Stored, func(run model.Run) bool { return isSettled[run.ID()] })

@@ -12,7 +12,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model/gpu"
-	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -22,26 +21,28 @@ import (
 // machineCheck looks up the machine types of tables, and collects catalog rows for unknown ones.
 type machineCheck struct {
 	catalog *catalog.Catalog
-	unknown []unknownMachine
+	unknown []machineName
 	// gpuNodes has the answers of [machineCheck.withGPUs].
 	gpuNodes map[[3]string]string
+	// nodes has the known machine types that rows have had.
+	nodes map[machineName]runtable.NodeSize
 	// file is the value of --catalog. Then own is the home's catalog, and needsFile is set once that lacks a machine type.
 	file      string
 	own       *catalog.Catalog
 	needsFile bool
 }
 
-type unknownMachine struct{ infrastructure, machineType string }
+type machineName struct{ infrastructure, machineType string }
 
 // gpuModel returns "" unless the machine type has the name of a model.
-func (u unknownMachine) gpuModel() string {
+func (u machineName) gpuModel() string {
 	spec, _ := gpu.Lookup(gpu.Parse(u.machineType))
 	return spec.Name
 }
 
 func newMachineCheck(a *cmdutil.App, file string) (*machineCheck, error) {
 	known, err := a.Catalog(file)
-	m := &machineCheck{catalog: known, file: file, gpuNodes: map[[3]string]string{}}
+	m := &machineCheck{catalog: known, file: file, gpuNodes: map[[3]string]string{}, nodes: map[machineName]runtable.NodeSize{}}
 	if err == nil && file != "" && a.API == "" {
 		m.own, _ = a.Catalog("") // the daemon reports a configuration that it cannot use
 	}
@@ -58,7 +59,7 @@ func (m *machineCheck) check(infrastructure, machineType string) error {
 	if !unknown || len(m.unknown) == maxShownProblems {
 		return err
 	}
-	if machine := (unknownMachine{infrastructure, machineType}); !slices.Contains(m.unknown, machine) {
+	if machine := (machineName{infrastructure, machineType}); !slices.Contains(m.unknown, machine) {
 		m.unknown = append(m.unknown, machine)
 	}
 	return err
@@ -66,11 +67,16 @@ func (m *machineCheck) check(infrastructure, machineType string) error {
 
 // nodeSize is zero for an unknown machine type, which check reports.
 func (m *machineCheck) nodeSize(infrastructure, machineType string) runtable.NodeSize {
+	key := machineName{infrastructure, machineType}
+	if size, isKnown := m.nodes[key]; isKnown {
+		return size
+	}
 	machine, err := m.catalog.Lookup(infrastructure, machineType)
 	if err != nil {
 		return runtable.NodeSize{}
 	}
-	return runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: countsThreads(infrastructure, machine), GPUModel: machine.GPUModel}
+	m.nodes[key] = runtable.NodeSize{Cores: machine.VCPUs, GPUs: float64(machine.GPUs), Threads: catalog.CountsThreads(infrastructure, machine), GPUModel: machine.GPUModel}
+	return m.nodes[key]
 }
 
 // withGPUs is [runtable.Options.WithGPUs]. The rows of a long table repeat a few questions.
@@ -91,23 +97,12 @@ func (m *machineCheck) withGPUs(infrastructure, partition, gpuType string) strin
 	return name
 }
 
-// singleThreaded matches the providers' machine types whose vCPUs are physical cores: those with Arm
-// processors, those for HPC, AWS's g7 and those with AMD from generation 7, GCP's t2d, and Azure's F sizes with AMD.
-var singleThreaded = lazyregexp.New(`(?i)^((a1|g7)\.|[a-z]+\dg[a-z]*\.|hpc|[cmr][7-9]a(zn)?\.|(t2a|t2d|[cn]4a|h3|h4d)-|Standard_(H|F\d+a|[A-Z]+\d+[a-z]*p))`)
-
-// countsThreads is false for the user's own machine types, whose vCPUs are what the user counts.
-func countsThreads(infrastructure string, m catalog.MachineType) bool {
-	listed, err := catalog.Builtin().Lookup(infrastructure, m.Name)
-	isWholeNode := !m.Executor() && !catalog.IsPart(m.Name)
-	return err == nil && listed.VCPUs == m.VCPUs && isWholeNode && !singleThreaded.MatchString(m.Name)
-}
-
 // note prints the rows that were collected since the last call.
 func (m *machineCheck) note(a *cmdutil.App) {
 	if len(m.unknown) == 0 {
 		return
 	}
-	hasGPUs := slices.ContainsFunc(m.unknown, func(u unknownMachine) bool { return u.gpuModel() != "" })
+	hasGPUs := slices.ContainsFunc(m.unknown, func(u machineName) bool { return u.gpuModel() != "" })
 	rows := []string{catalog.TemplateHeader}
 	if hasGPUs {
 		rows[0] = catalog.GPUTemplateHeader

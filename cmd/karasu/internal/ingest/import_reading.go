@@ -228,11 +228,10 @@ func (r *tableReading) print(w *bytes.Buffer, publishes bool) {
 	case r.SizeInGPUModel:
 		fmt.Fprintln(w, "  Size:   the number of GPUs that each model's cell states, or else one")
 	}
-	switch {
-	case r.SizeInTRES && r.Size != "":
-		fmt.Fprintln(w, `          but for a job that counts GPUs, the number of GPUs in "AllocTRES"`)
-	case r.SizeInTRES:
-		fmt.Fprintln(w, `  Size:   the number of GPUs in "AllocTRES"`)
+	if r.IsDump && r.Size == "" {
+		fmt.Fprintln(w, "  Size:   from the nodes, CPUs and GPUs of each job's runs")
+	} else if r.IsDump {
+		fmt.Fprintln(w, "          unless that would hide a difference between a job's runs")
 	}
 	if r.GPUModel != "" {
 		fmt.Fprintf(w, "  GPU:    %q\n", model.Clip(r.GPUModel))

@@ -86,6 +86,8 @@ type comparedTable struct {
 	// rowJobs has all jobs of the table's rows.
 	rowJobs map[string]bool
 	order   lineOrder
+	// interrupted are the rows of a dump that are attempts, but no runs.
+	interrupted []*karasuv1.InterruptedAttempt
 }
 
 // store sends a table to the daemon, and resolves its conflicts with the runs stored before.
@@ -114,7 +116,7 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	case err != nil:
 		return err
 	}
-	reviews, err := benchmarks.reviews(a, daemon, table.order, c.Replace)
+	reviews, resumes, err := benchmarks.announce(a, table.order, c.Replace)
 	if err != nil {
 		return err
 	}
@@ -123,13 +125,13 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 		return err
 	}
 	r.skipUndecided(a, staged, compared.Undecided)
-	toKeep, toReplace := c.divide(compared.Conflicts)
+	toKeep, toRetire, toReplace := c.divide(compared.Conflicts)
 	toKeep, toReplace = append(toKeep, earlier.conflicting...), append(toReplace, earlier.superseded...)
 	before := staged.Runs
 	for _, found := range earlier.standing {
 		omitRows(staged, found)
 	}
-	alreadyStored := uint32(before - staged.Runs)
+	alreadyStored := before - staged.Runs
 	if earlier.isConfirmed && staged.Runs == 0 && r.isUnconfirmed() {
 		r.Reading = nil // the guess is not used
 	}
@@ -138,22 +140,30 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 			omitRows(staged, found)
 		}
 	}
+	if table.account.IsDump { // runs leave their former job first, and the daemon then sees them beside all other attempts
+		if err := r.replace(a, toReplace, false); err != nil {
+			return err
+		}
+		alreadyStored, toReplace = alreadyStored-int(r.Imported+r.Unchanged), nil
+	}
 	// If these rows were imported first, each would stand beside its old version until that is deleted.
-	for _, found := range toReplace {
+	for _, found := range slices.Concat(toReplace, toRetire) {
 		omitRows(staged, found)
 	}
-	if r.Imported, r.Unchanged, err = sendStaged(a, daemon, staged); err != nil {
+	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged, Interrupted: table.interrupted, Replace: c.Replace})
+	r.addAnswer(a, answer)
+	if err != nil {
 		return err
 	}
-	r.Unchanged += alreadyStored
-	r.Demoted = compared.Demoted
+	r.Unchanged = uint32(max(int(r.Unchanged)+alreadyStored, 0))
+	r.Demoted += compared.Demoted
 	if err = r.keep(a.Ctx, daemon, toKeep); err == nil {
-		err = r.replace(a, toReplace)
+		err = errors.Join(r.replace(a, toRetire, true), r.replace(a, toReplace, false))
 	}
 	if err != nil {
 		return fmt.Errorf("the table's new rows were imported, but its conflicts were not all resolved; import it again: %w", err)
 	}
-	if changesNothing := r.Imported == 0 && r.Replaced == 0; changesNothing && !c.Replace {
+	if changesNothing := r.Imported == 0 && r.Replaced == 0; changesNothing && !c.Replace && !resumes {
 		return warnOfOutdatedCopies(a, reviews)
 	}
 	if err := labels.apply(a); err != nil {
@@ -162,16 +172,20 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	return r.review(a, reviews)
 }
 
-// divide separates the conflicts that are only reported from those whose runs are replaced.
-func (c importTable) divide(conflicts []conflict.Conflict) (toKeep, toReplace []conflict.Conflict) {
+// divide separates the conflicts that are only reported, those whose runs stop counting, and those whose runs are deleted.
+func (c importTable) divide(conflicts []conflict.Conflict) (toKeep, toRetire, toReplace []conflict.Conflict) {
 	for _, found := range conflicts {
-		if c.Replace && found.Replaceable() {
+		counted, isCorrection := found.Corrected()
+		switch {
+		case c.Replace && found.Replaceable():
 			toReplace = append(toReplace, found.Split(maxReplacementRows)...)
-		} else {
+		case c.Replace || !isCorrection: // with --replace, the review decides
 			toKeep = append(toKeep, found)
+		case len(counted.Stored) > 0:
+			toRetire = append(toRetire, counted.Split(maxReplacementRows)...)
 		}
 	}
-	return toKeep, toReplace
+	return toKeep, toRetire, toReplace
 }
 
 func omitRows(staged *ingest.Staged, found conflict.Conflict) {
@@ -207,16 +221,12 @@ func keptAs(found conflict.Conflict) resolution {
 		return keptDuplicate
 	case found.Evidence == conflict.Remapped:
 		return keptMapping
-	case found.Evidence == conflict.Resized:
-		return keptResized
 	case found.Evidence == conflict.SameResult:
 		return keptOtherSize
-	case !found.Replaceable(), found.Evidence == conflict.SameSetup:
-		return keptAsRepeat
-	case found.Evidence == conflict.SameOrigin:
+	case found.Evidence == conflict.SameOrigin && found.Replaceable():
 		return keptStored
 	}
-	return keptBoth
+	return keptAsRepeat
 }
 
 // keep records conflicts whose runs stay. For a run with a log, --replace would not help.

@@ -23,9 +23,9 @@ const (
 	fullRequestBytes   = 512 << 10
 )
 
-// replace stores the rows of conflicts in place of their stored runs. Each conflict is resolved
+// replace stores the rows of conflicts in place of their stored runs, which it deletes or only keeps from counting. Each conflict is resolved
 // completely or not at all, and an interrupt takes effect between two requests.
-func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict) error {
+func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict, keepsOld bool) error {
 	daemon, err := cmdutil.Service(a, karasuv1connect.NewCorrectionServiceClient)
 	if err != nil {
 		return err
@@ -35,6 +35,7 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict) er
 			return err
 		}
 		request := nextRequest(conflicts)
+		request.KeepsOld = keepsOld
 		res, err := daemon.ReplaceRuns(context.WithoutCancel(a.Ctx), connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -46,6 +47,10 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict) er
 			switch {
 			case slices.ContainsFunc(sent.GetIds(), isKept):
 				r.addConflict(conflicts[i], keptLog)
+			case keepsOld && conflicts[i].Evidence == conflict.Resized:
+				r.addConflict(conflicts[i], keptResized)
+			case keepsOld:
+				r.addConflict(conflicts[i], keptBoth)
 			case onlyUpdatesChecksum(conflicts[i]):
 				r.Imported--
 				r.Unchanged++

@@ -15,7 +15,6 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/ingest"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -50,26 +49,27 @@ func (c importTable) benchmarksOfStoredJobs(staged *ingest.Staged) (benchmarks, 
 // mayNotChangeJobs reports whether the token's scope has denied a request.
 func mayNotChangeJobs(err error) bool { return connect.CodeOf(err) == connect.CodePermissionDenied }
 
-// reviews returns a request for each job. It must be called before the rows are stored, to see which of them are new.
-func (b benchmarks) reviews(a *cmdutil.App, daemon cmdutil.Daemon, order lineOrder, replaces bool) (requests []*karasuv1.ReviewTableRequest, _ error) {
-	for _, job := range slices.Sorted(maps.Keys(b)) {
-		isStored := map[uint64]bool{}
-		for run, err := range (&comparedJobs{names: map[string]bool{job: true}}).storedRuns(a.Ctx, daemon) {
-			if err != nil {
-				return nil, err
-			}
-			isStored[private.RunMark(&run)] = true
-		}
-		request := &karasuv1.ReviewTableRequest{Job: job, Replace: replaces}
-		for i, row := range order.withRepeats(b[job]) {
-			request.Rows = append(request.Rows, wire.FromRun(row))
-			if isStored[private.RunMark(&row)] {
-				request.KnownRows = append(request.KnownRows, uint32(i))
-			}
-		}
-		requests = append(requests, request)
+// announce returns a request for each job's review, and whether an interrupted import has left one undone. It must be
+// called before the rows are stored.
+func (b benchmarks) announce(a *cmdutil.App, order lineOrder, replaces bool) (requests []*karasuv1.ReviewTableRequest, resumes bool, _ error) {
+	daemon, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
+	if err != nil {
+		return nil, false, err
 	}
-	return requests, nil
+	for _, job := range slices.Sorted(maps.Keys(b)) {
+		request := &karasuv1.ReviewTableRequest{Job: job, Replace: replaces, Announce: true}
+		for _, row := range order.withRepeats(b[job]) {
+			request.Rows = append(request.Rows, wire.FromRun(row))
+		}
+		switch res, err := daemon.ReviewTable(a.Ctx, connect.NewRequest(request)); {
+		case err == nil:
+			request.KnownRows, resumes = res.Msg.GetKnownRows(), resumes || res.Msg.GetResumes()
+		case !mayNotChangeJobs(err):
+			return nil, false, err
+		}
+		request.Announce, requests = false, append(requests, request)
+	}
+	return requests, resumes, nil
 }
 
 // review lets the daemon decide which of a job's other runs count beside the stored rows.
@@ -85,7 +85,7 @@ func (r *importResult) review(a *cmdutil.App, requests []*karasuv1.ReviewTableRe
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("the table was imported, but not compared with the other runs of %q; import it again with --replace: %w", job, err)
+			return fmt.Errorf("the table was imported, but not compared with the other runs of %q; import it again: %w", job, err)
 		}
 		if notice := res.Msg.GetNotice(); notice != "" {
 			r.noteOutdated(a, job, fmt.Sprintf("%s; to count all runs: karasu jobs set %s --undo-version", notice, terminal.ShellWord(job)))

@@ -91,10 +91,6 @@ func currentMachineType(d *karasuv1.JobDetails) string {
 
 // noteGPUs warns if the job's new machine type does not describe the GPUs of its runs.
 func noteGPUs(a *cmdutil.App, res *karasuv1.UpdateJobResponse) {
-	if res.GetIgnoresGpus() {
-		a.Note("warning: the job's sizes no longer count its GPUs, because the machine type has none, or the runs had several models or some had no GPU; " +
-			"to count them, import the dump again with its labels, its machine type and --replace; the catalog must state that type's GPUs, as it does after karasu catalog slurm")
-	}
 	if doubt := res.GetContradiction(); doubt != "" {
 		a.Note("warning: the job's runs are held, because %s", report.Clean(doubt))
 	}

@@ -143,6 +143,13 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		searched = searched.OnSlurm()
 	}
 	sizeAsTrials(plan, searched, machines)
+	if isForSlurm := c.Format == "sbatch" || c.Format == "env"; isForSlurm && !searched.IsKnown() && r.GetJobModel() != nil {
+		runs, err := recentRuns(a, w.GetJob())
+		if err != nil {
+			return err
+		}
+		plan.SizeAsDump(runs)
+	}
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
@@ -180,6 +187,17 @@ func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched, machines *cata
 		}
 		return variables
 	}
+}
+
+// recentRuns returns a job's latest runs, from the oldest.
+func recentRuns(a *cmdutil.App, job string) (runs []model.Run, _ error) {
+	const maxRuns = 200
+	page, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
+	for _, m := range page.GetRuns() {
+		run, _ := wire.ToRun(m) // the daemon has validated it
+		runs = append(runs, run)
+	}
+	return runs, err
 }
 
 // frameworkOf returns the framework that was given, or else that of the job's latest run.

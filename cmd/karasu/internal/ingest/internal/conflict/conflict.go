@@ -53,6 +53,8 @@ type Conflict struct {
 	chosen bool
 	// inKnownTable is set if other rows of the table are stored, so that it is no table of further repeats.
 	inKnownTable bool
+	// inSameTable is set if most of its rows are, so that it is a stored table with some rows edited.
+	inSameTable bool
 }
 
 // Replaceable reports whether the rows identify the stored runs well enough to replace them.
@@ -70,6 +72,20 @@ func (c Conflict) Replaceable() bool {
 		return true
 	}
 	return len(c.Stored) <= len(c.Rows)
+}
+
+// Corrected returns the conflict with only those stored runs that still count, and reports whether its rows are
+// their corrections. A row and its correction must never both count.
+func (c Conflict) Corrected() (_ Conflict, isCorrection bool) {
+	c.Stored = slices.DeleteFunc(slices.Clone(c.Stored), func(r model.Run) bool { return r.Doubts.Has(model.DoubtReplaced) })
+	switch c.Evidence {
+	case SameSetup:
+		return c, c.inSameTable && len(c.Stored) == 1 && len(c.Rows) == 1
+	case SameStart, Resized:
+		return c, c.Replaceable()
+	default:
+		return c, false
+	}
 }
 
 // Split divides a replaceable conflict into parts with at most n stored runs and n rows each. Rows
@@ -259,7 +275,7 @@ func (f *finder) conflicts() []Conflict {
 			rows = f.unpaired(g.knownRows)
 		}
 		if len(rows) > 0 && len(absent) > 0 {
-			out = append(out, Conflict{Evidence: g.key.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore})
+			out = append(out, Conflict{Evidence: g.key.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: 2*f.twins.known > len(f.rows)})
 		}
 	}
 	return out
@@ -281,10 +297,10 @@ func (f *finder) contentOf(r model.Run) uint64 {
 	return maphash.Comparable(f.seed, [2]string{r.Origin, contentID(r)})
 }
 
-// contentID is the ID that a run would have without an origin. It ignores the case of the
+// contentID is the ID that a run would have without an origin or an allocation. It ignores the case of the
 // machine type, which the daemon stores in the catalog's spelling.
 func contentID(r model.Run) string {
-	r.Origin = ""
+	r.Origin, r.Allocation = "", model.Allocation{}
 	r.Configuration.MachineType = strings.ToLower(r.Configuration.MachineType)
 	return r.ID()
 }

@@ -52,7 +52,7 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 }
 
 // onlyCountsGPUs reports whether a row is a stored run that has gone from a stand-in such as node to one for its GPUs.
-// A dump does that to a job once its GPUs vary, however little it overlaps with the earlier dump.
+// A table does that to a job once its GPUs vary, however little it overlaps with the earlier one.
 func onlyCountsGPUs(pair Conflict) bool {
 	stored, row := pair.Stored[0], pair.Rows[0]
 	before, after := stored.Configuration.MachineType, row.Configuration.MachineType

@@ -1,4 +1,4 @@
-package ingest
+package catalog_test
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestWhichVCPUsAreThreads(t *testing.T) {
 	} {
 		for name, want := range types {
 			m, err := catalog.Builtin().Lookup(cloud, name)
-			if got := countsThreads(cloud, m); err != nil || got != want {
+			if got := catalog.CountsThreads(cloud, m); err != nil || got != want {
 				t.Errorf("%s: got %t, want %t (%v)", name, got, want, err)
 			}
 		}

@@ -1,0 +1,87 @@
+package allocation
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/gpu"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+)
+
+// The stand-ins that a dump's runs can count, beside one for each model of GPU.
+const (
+	anyNode = "node"
+	anyCore = "core"
+	anyRank = "rank"
+	anyGPU  = "gpu"
+)
+
+// onStandIns returns the rules of [Sizes] for runs whose node is unknown, so that only their differences show a unit.
+// The job counts GPUs if their model or their number per node varies, or else cores if those per node vary, and otherwise
+// nodes. stated has the stand-ins that it counts elsewhere, which it keeps unless they would hide such a difference.
+func onStandIns(runs []Shape, stated []string) func(model.Allocation) model.Configuration {
+	var gpusPerNode, cpusPerNode, gpus, cpus span
+	models, someLackGPUs, someLackNodes, asksForCores := map[string]bool{}, false, false, false
+	for _, s := range runs {
+		a := s.Allocation
+		gpusPerNode.add(a.GPUs, max(a.Nodes, 1))
+		cpusPerNode.add(a.CPUs, a.Nodes)
+		gpus.add(a.GPUs, 1)
+		cpus.add(a.CPUs, 1)
+		if a.GPUs > 0 {
+			models[standInOf(a)] = true
+		}
+		someLackGPUs = someLackGPUs || a.ListsGPUs && a.GPUs == 0
+		someLackNodes = someLackNodes || a.Nodes == 0
+		asksForCores = asksForCores || a.Unit == model.CoreUnit
+	}
+	someLackModel := models[anyGPU]
+	delete(models, anyGPU)
+	statesModel := slices.ContainsFunc(stated, func(name string) bool { return !catalog.IsUnit(name) })
+	statesGPUs := statesModel || slices.Contains(stated, anyGPU)
+	statesCores := asksForCores || slices.Contains(stated, anyCore) || slices.Contains(stated, anyRank)
+
+	gpusVary := len(models) > 1 || gpusPerNode.varies(1) || gpus.most > 0 && someLackGPUs
+	isStudyOfCPUs := !gpusVary && !gpus.varies(1) && cpus.varies(1)
+	countsGPUs := gpusVary || statesGPUs && !(asksForCores && isStudyOfCPUs)
+	// One model may be followed by another, unless the job has GPUs of which the model is unknown.
+	countsModels := len(models) > 1 || statesModel || !someLackModel && !slices.Contains(stated, anyGPU)
+	countsCores := countsGPUs || statesCores || someLackNodes || cpusPerNode.varies(sameCPUs)
+	core := anyCore
+	if slices.Contains(stated, anyRank) {
+		core = anyRank
+	}
+
+	return func(a model.Allocation) model.Configuration {
+		switch {
+		case countsGPUs && a.GPUs > 0 && countsModels:
+			return model.Configuration{MachineType: standInOf(a), ScaleOut: a.GPUs}
+		case countsGPUs && a.GPUs > 0:
+			return model.Configuration{MachineType: anyGPU, ScaleOut: a.GPUs}
+		case countsCores && a.CPUs > 0:
+			return model.Configuration{MachineType: core, ScaleOut: a.CPUs}
+		}
+		return model.Configuration{MachineType: anyNode, ScaleOut: a.Nodes}
+	}
+}
+
+// standInOf returns that of a run's model of GPU, or else the one for any GPU.
+func standInOf(a model.Allocation) string {
+	if name := GPUModels(a.GPUType); name != "" && !strings.Contains(name, "+") {
+		return catalog.StandInForGPU(name)
+	}
+	return anyGPU
+}
+
+// GPUModels returns the [model.Run.GPUModel] for some spellings that are joined by "+".
+func GPUModels(spellings string) string {
+	var names []string
+	for spelling := range strings.SplitSeq(spellings, "+") {
+		if name := gpu.Parse(spelling); name != "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), "+")
+}

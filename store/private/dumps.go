@@ -1,0 +1,355 @@
+package private
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/internal/kv"
+)
+
+// Import is one request of an import.
+type Import struct {
+	Runs []model.Run
+	// Interrupted are the rows of a dump that are no runs, but show that a job had several attempts.
+	Interrupted []allocation.Interruption
+	// Replace lets a row of a dump overrule its stored run.
+	Replace bool
+}
+
+// Imported is the result of [DB.Import].
+type Imported struct {
+	// Added and Unchanged count the rows, apart from those with a correction. A row that only adds to its run is unchanged.
+	Added, Unchanged int
+	Corrections      []Correction
+	// Restarted counts the new runs that are only one attempt of their job, and Demoted the stored measurements that turn out to be.
+	Restarted, Demoted int
+}
+
+// Correction is a stored run that its row contradicts or relabels.
+type Correction struct {
+	// Row has the size that it would get.
+	Stored, Row model.Run
+	// IsApplied is false if the run stays as it is until the row is imported with [Import.Replace].
+	IsApplied bool
+}
+
+// revision is a stored run with its next version, which has the same ID unless it is no row of a dump.
+type revision struct{ before, after model.Run }
+
+// jobImport is what an import does to one job.
+type jobImport struct {
+	job string
+	// rows have the names that the table gives them. renamed are rows of a former name, which can only be stored runs.
+	rows, renamed []model.Run
+	interrupted   []allocation.Interruption
+
+	added   []model.Run
+	revised []revision
+	// shapes are those of the job afterwards. changesUnit is true if some of its stored runs then need another size.
+	shapes      shapeCounts
+	changesUnit bool
+	// staysHeld is true if the job is in doubt for its curve, which the import may redraw.
+	staysHeld bool
+}
+
+// importPlan is what an import does to the jobs that have allocations.
+type importPlan struct {
+	Imported
+	replace bool
+	jobs    map[string]*jobImport
+	// isFound has the IDs of the rows that are runs of a renamed job.
+	isFound map[string]bool
+}
+
+func (p *importPlan) of(job string) *jobImport {
+	if p.jobs[job] == nil {
+		p.jobs[job] = &jobImport{job: job}
+	}
+	return p.jobs[job]
+}
+
+// Import stores runs, all or none, as [DB.AddRuns] does. A row of a dump that is a stored run adds to that run. If the
+// new runs change their job's unit, the others follow afterwards, and [DB.FinishChanges] completes that after an error.
+func (d *DB) Import(ctx context.Context, in Import) (Imported, error) {
+	rows, err := validate(in.Runs)
+	if err := cmp.Or(ctx.Err(), err, validateInterruptions(in.Interrupted)); err != nil {
+		return Imported{}, err
+	}
+	d.sizing.Lock()
+	defer d.sizing.Unlock()
+	plan := &importPlan{replace: in.Replace, jobs: map[string]*jobImport{}, isFound: map[string]bool{}}
+	plain := d.divide(plan, rows, in.Interrupted)
+	if err := d.plan(ctx, plan); err != nil {
+		return Imported{}, err
+	}
+	err = d.update(func(t *indexTxn) (err error) {
+		runs := slices.Clone(plain)
+		for _, j := range plan.jobs {
+			runs, err = append(runs, j.added...), errors.Join(err, j.store(t))
+		}
+		if err == nil {
+			plan.Added, err = addRuns(t, runs)
+		}
+		return err
+	})
+	if err != nil {
+		return Imported{}, err
+	}
+	plan.Unchanged = len(rows) - plan.Added - len(plan.Corrections)
+	if plan.Added > 0 || len(plan.jobs) > 0 || slices.ContainsFunc(plain, mayAmend) {
+		defer d.kv.Notify()
+	}
+	for job, j := range plan.jobs {
+		d.sizing.remember(job, d.revisionOfJob(job), j.shapes)
+		if d.jobs.get(job).GetPendingSizes() {
+			err = errors.Join(err, d.resize(ctx, job))
+		}
+	}
+	return plan.Imported, err
+}
+
+// divide gives the plan the rows of the jobs that have allocations, and returns the others.
+func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation.Interruption) (plain []model.Run) {
+	for _, i := range interrupted {
+		j := plan.of(model.NormalizeName(i.Job))
+		j.interrupted = append(j.interrupted, i)
+	}
+	for i := range rows {
+		rows[i].Allocation.RunID = ""
+		if job := rows[i].Workload.Job; rows[i].Allocation.IsKnown() || d.jobs.get(job).GetAllocated() {
+			plan.of(job)
+		}
+	}
+	isListed := map[string]bool{}
+	for _, row := range rows {
+		j := plan.jobs[row.Workload.Job]
+		if j == nil {
+			plain = append(plain, row)
+			continue
+		}
+		if id := row.ID(); !isListed[id] {
+			isListed[id], j.rows = true, append(j.rows, row)
+		}
+	}
+	for _, j := range slices.Collect(maps.Values(plan.jobs)) {
+		for _, row := range j.rows {
+			if present := d.AfterMoves(row, false).Workload.Job; present != j.job && row.Allocation.FromDump {
+				plan.of(present).renamed = append(plan.of(present).renamed, row)
+			}
+		}
+	}
+	return plain
+}
+
+func (d *DB) plan(ctx context.Context, plan *importPlan) error {
+	// A renamed job comes first, because the rows that it has are no new runs under its former name.
+	isRenamed := func(j *jobImport) int { return min(len(j.renamed), 1) }
+	ordered := slices.SortedFunc(maps.Values(plan.jobs), func(a, b *jobImport) int {
+		return cmp.Or(isRenamed(b)-isRenamed(a), cmp.Compare(a.job, b.job))
+	})
+	for _, j := range ordered {
+		if err := d.planJob(ctx, plan, j); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// planJob decides which rows are new, what the others add to their runs, and which sizes all of them get.
+func (d *DB) planJob(ctx context.Context, plan *importPlan, j *jobImport) error {
+	if len(plan.isFound) > 0 {
+		j.rows = slices.DeleteFunc(j.rows, func(row model.Run) bool { return plan.isFound[row.ID()] })
+	}
+	rows := slices.Concat(j.rows, j.renamed)
+	stored, err := d.runsAround(ctx, j.job, rows, j.interrupted)
+	if err != nil {
+		return err
+	}
+	next, isMatched, corrections := slices.Clone(stored), make([]bool, len(stored)), len(plan.Corrections)
+	for i, at := range allocation.Match(rows, stored) {
+		row, isRenamed := rows[i], i >= len(j.rows)
+		if at == allocation.NoMatch {
+			if !isRenamed {
+				j.added = append(j.added, row)
+			}
+			continue
+		}
+		if isRenamed {
+			plan.isFound[row.ID()] = true
+		}
+		isMatched[at], next[at] = true, d.merge(plan, stored[at], row, plan.replace && !isRenamed)
+	}
+	plan.Restarted += markRestarts(j.added, next, d.interruptionsOf(j))
+	for i := range stored {
+		if !isMatched[i] && stored[i].Timing == next[i].Timing || sameRun(stored[i], next[i]) {
+			continue
+		}
+		j.revised = append(j.revised, revision{stored[i], next[i]})
+		if next[i].Timing.Partial() && !stored[i].Timing.Partial() {
+			plan.Demoted++
+		}
+	}
+	return d.planSizes(ctx, j, plan.Corrections[corrections:])
+}
+
+// merge returns the next version of a row's stored run, and notes a correction.
+func (d *DB) merge(plan *importPlan, stored, row model.Run, replace bool) model.Run {
+	if !row.Allocation.FromDump { // it comes from an export or a table that has no allocations
+		amendFrom(&stored, row)
+		return stored
+	}
+	// A row that is imported as before does not undo the labels that its job has been given since.
+	moved := d.AfterMoves(row, false)
+	if wasMoved := moved.Workload.Identity() != row.Workload.Identity() || moved.Configuration != row.Configuration; wasMoved && !replace {
+		row = moved
+		row.Doubts = stored.Doubts.With(model.Doubt{Reason: model.DoubtGuessedReading})
+	}
+	merged, isContradicted := allocation.Merge(stored, row, replace, d.sizing.machines)
+	isRelabelled := merged.Workload.Topic() != stored.Workload.Topic() || merged.Configuration != stored.Configuration
+	if isContradicted || isRelabelled || merged.Outcome != stored.Outcome {
+		plan.Corrections = append(plan.Corrections, Correction{stored, row, replace || !isContradicted})
+	}
+	return merged
+}
+
+// planSizes gives the new and the relabelled runs their sizes. Those of other stored runs are left to [DB.resize].
+func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correction) error {
+	shapes, err := d.shapesOf(ctx, j.job)
+	if err != nil {
+		return err
+	}
+	hadAllocations := d.jobs.get(j.job).GetAllocated()
+	var unsized []*model.Run
+	adopts := false
+	for i := range j.added {
+		unsized = append(unsized, &j.added[i])
+	}
+	for i := range j.revised {
+		r := &j.revised[i]
+		adopts = adopts || !r.before.Allocation.IsKnown()
+		shapes.add(&r.before, -1)
+		if r.after.Configuration != r.before.Configuration || r.after.Workload.Topic() != r.before.Workload.Topic() {
+			unsized = append(unsized, &r.after)
+		} else {
+			shapes.add(&r.after, 1)
+		}
+	}
+	sizes, err := d.sizesOf(j.job, shapes, unsized...)
+	if err != nil {
+		return err
+	}
+	for _, r := range unsized {
+		r.Configuration = cmp.Or(sizes[allocation.ShapeOf(r)], r.Configuration)
+		shapes.add(r, 1)
+	}
+	if sizes, err = d.sizesOf(j.job, shapes); err != nil {
+		return err
+	}
+	j.shapes, j.changesUnit = shapes, changesUnit(sizes)
+
+	contradicting := make([]*model.Run, len(corrections))
+	for i := range corrections {
+		contradicting[i] = &corrections[i].Row
+	}
+	if sizes, err = d.sizesOf(j.job, shapes, contradicting...); err != nil {
+		return err
+	}
+	for _, r := range contradicting {
+		r.Configuration = sizes[allocation.ShapeOf(r)]
+	}
+
+	// The first runs that get an allocation may end a doubt that the user has never answered.
+	if mayRedrawCurve := j.changesUnit || shapes.someLackAllocation(); adopts && !hadAllocations && mayRedrawCurve {
+		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
+	}
+	return err
+}
+
+// store writes all but the new runs.
+func (j *jobImport) store(t *indexTxn) error {
+	record := t.record(j.job)
+	if isAllocated := j.shapes.someHaveAllocation(); isAllocated && !record.GetAllocated() || j.changesUnit {
+		edited := t.editRecord(j.job)
+		edited.Allocated, edited.PendingSizes = true, edited.GetPendingSizes() || j.changesUnit
+	}
+	t.rememberInterruptions(j.job, j.interrupted)
+	if j.staysHeld {
+		if err := t.Set(approvalKey(upgradeHold(j.job)), []byte{1}); err != nil {
+			return err
+		}
+	}
+	return t.revise(j.job, j.revised)
+}
+
+// errPastWindow ends a scan of runs in their order of time.
+var errPastWindow = errors.New("past the window")
+
+// runsAround returns those runs of a job that may be one of some rows, or another attempt of it. A long dump arrives
+// in many requests, so reading the whole job for each would take quadratic time.
+func (d *DB) runsAround(ctx context.Context, job string, rows []model.Run, interrupted []allocation.Interruption) (runs []model.Run, _ error) {
+	var starts []int64
+	var longest time.Duration
+	for i := range rows {
+		if rows[i].Origin == "" {
+			starts, longest = append(starts, int64(order(rows[i]))), max(longest, rows[i].Runtime())
+		}
+	}
+	for _, i := range interrupted {
+		starts, longest = append(starts, 1000*i.Start), max(longest, time.Duration(i.Seconds)*time.Second)
+	}
+	switch {
+	case len(starts) == 0:
+		return nil, nil
+	case slices.Min(starts) == 0:
+		return d.Runs(ctx, Filter{Job: job})
+	}
+	margin := (allocation.LongestRequeue + allocation.LargestShift + longest).Milliseconds()
+	undated, dated := [2]uint64{0, 0}, [2]uint64{uint64(max(slices.Min(starts)-margin, 1)), uint64(slices.Max(starts) + margin)}
+	err := d.kv.View(func(t *kv.Txn) error {
+		for _, e := range d.table.matching(Filter{Job: job}) {
+			for _, window := range [][2]uint64{undated, dated} {
+				var r kv.Range
+				if window[0] > 0 {
+					r.After = binary.BigEndian.AppendUint64(nil, window[0])
+				}
+				err := scanIndex(ctx, t, e, r, func(ref runRef) error {
+					if binary.BigEndian.Uint64(ref.position) > window[1] {
+						return errPastWindow
+					}
+					run, err := ref.read(t)
+					runs = append(runs, run)
+					return err
+				})
+				if err != nil && !errors.Is(err, errPastWindow) {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+	return runs, err
+}
+
+// KnownRows reports for each row of one job whether it is stored, in any reading that an import recognises.
+func (d *DB) KnownRows(ctx context.Context, job string, rows []model.Run) ([]bool, error) {
+	stored, err := d.Runs(ctx, Filter{Job: job})
+	if err != nil {
+		return nil, err
+	}
+	isStored := make(map[uint64]bool, len(stored))
+	for i := range stored {
+		isStored[RunMark(&stored[i])] = true
+	}
+	known := make([]bool, len(rows))
+	for i, at := range allocation.Match(rows, stored) {
+		known[i] = at != allocation.NoMatch || isStored[RunMark(&rows[i])]
+	}
+	return known, nil
+}
