@@ -45,7 +45,7 @@ func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.
 	return out, nil
 }
 
-func (v verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
+func (v Verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
 	for _, d := range v.Doubts {
 		m := doubtMessage(w, d)
 		m.ExemptSizes = v.Exempt.From(d.Kind)
@@ -54,8 +54,8 @@ func (v verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
 	return out
 }
 
-// verdict is what the present rules say about some runs of one workload.
-type verdict struct {
+// Verdict is what the present rules say about some runs of one workload. The cache would omit an unexported type.
+type Verdict struct {
 	Doubts []doubt.Doubt
 	Exempt doubt.Exemptions
 	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
@@ -68,7 +68,7 @@ func (c Checker) runsOf(ctx context.Context, w model.Workload) (stored, counted 
 }
 
 // checkStored judges a stored workload, and returns the runs that count.
-func (c Checker) checkStored(ctx context.Context, w model.Workload) (v verdict, counted []model.Run, _ error) {
+func (c Checker) checkStored(ctx context.Context, w model.Workload) (v Verdict, counted []model.Run, _ error) {
 	stored, counted, err := c.runsOf(ctx, w)
 	if err != nil {
 		return v, nil, err
@@ -88,7 +88,7 @@ func (c Checker) checkStored(ctx context.Context, w model.Workload) (v verdict, 
 }
 
 // check judges the runs of one workload by the curve that would be published of them.
-func (c Checker) check(ctx context.Context, runs []model.Run) (v verdict) {
+func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 	main := history.OneCurve(runs)
 	listedModel := func(machineType string) string {
 		listed, _, _ := c.lookup(runs[0].Workload.Infrastructure, machineType)
@@ -103,7 +103,7 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v verdict) {
 	if hasSeveralScaleOuts(main) {
 		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, c.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
 	}
-	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat { // that includes a rise
+	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat && !doubt.AreTooShort(main) { // a flat curve includes a rise
 		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
 	}
 	v.Doubts = append(v.Doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)

@@ -171,8 +171,8 @@ func TestFormerRulesApplyOnlyIfTheLastReleaseAppliedThem(t *testing.T) {
 func TestARevisionIsFittedOnce(t *testing.T) {
 	h, l := newHome(t).start(), soundLife("job")
 	var lookups atomic.Int64 // a fit for a review looks up the job's one machine type once
-	lookup := h.publisher.Lookup
-	h.publisher.Lookup = func(infrastructure, name string) (model.Resources, bool, bool) {
+	lookup := h.lookup
+	h.lookup = func(infrastructure, name string) (model.Resources, bool, bool) {
 		lookups.Add(1)
 		return lookup(infrastructure, name)
 	}

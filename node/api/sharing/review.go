@@ -19,7 +19,7 @@ type review struct {
 	// Basis names everything else that the result depends on.
 	Basis    string
 	Revision uint64
-	verdict
+	Verdict
 	// Counted is when the runs that count were started.
 	Counted period
 }
@@ -91,7 +91,7 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 	if err != nil {
 		return review{}, err
 	}
-	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), verdict: checked}
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), Verdict: checked}
 	latest.review = r
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)

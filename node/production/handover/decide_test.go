@@ -36,7 +36,7 @@ func TestDecide(t *testing.T) {
 		"a first run":              {Facts{Requested: own, Own: own, Search: study, Events: first}, 4, rationale.Result},
 		"a first run in doubt":     {Facts{Requested: own, Own: own, Search: doubted, Events: first}, 16, rationale.Own},
 		"a doubt that is lifted":   {Facts{Present: Baseline{Size: own, AwaitsSearch: true}, Search: study}, 4, rationale.Result},
-		"only a doubtful size":     {Facts{Search: doubted}, 4, rationale.Result},
+		"only a doubtful size":     {Facts{Search: doubted}, 0, rationale.Own},
 		"a dearer result":          {Facts{Search: study, Possible: only(8, 16)}, 8, rationale.Nearest},
 		"less memory":              {Facts{Present: onResult, Search: cheapest, PossibleBefore: only(8, 16)}, 4, rationale.Result},
 		"a single process":         {Facts{Search: cheapest, Possible: only(1)}, 1, rationale.Nearest},

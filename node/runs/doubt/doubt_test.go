@@ -125,7 +125,7 @@ func TestASizeThatIsFarSlowerThanASmallerOne(t *testing.T) {
 
 func TestAFlatCurveExemptsOnlyTheSizesThatAreAboutAsFast(t *testing.T) {
 	points := doubling(95, 95, 110, 360)
-	runs := []model.Run{{Workload: model.Workload{Framework: "mpi"}}}
+	runs := []model.Run{{Workload: model.Workload{Framework: "mpi"}, RuntimeSeconds: 95}}
 	if got, want := ExemptionsOf(runs, points).From(Flat), []string{"1xbatch", "2xbatch", "4xbatch"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -32,6 +32,10 @@ func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
 	if slices.ContainsFunc(runs, mayMiscountWork) {
 		return e
 	}
+	if AreTooShort(runs) {
+		e.AsFast = e.Tried
+		return e
+	}
 	completed := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return p.OK == 0 })
 	cores := func(p model.Point) float64 { return float64(p.Configuration.ScaleOut) * max(p.Resources.VCPUs, 1) }
 	for _, p := range completed {
@@ -46,6 +50,11 @@ func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
 		}
 	}
 	return e
+}
+
+// AreTooShort reports whether all runs took under a second. The start of a process varies by more than their sizes then do.
+func AreTooShort(runs []model.Run) bool {
+	return !slices.ContainsFunc(runs, func(r model.Run) bool { return r.RuntimeSeconds >= 1 })
 }
 
 // mayMiscountWork reports whether a run's work may have depended on its size, as with a batch for each GPU. Equal

@@ -21,7 +21,7 @@ var notQueries = slices.Concat(
 	// These change something, and confirm it in a few sentences.
 	[]string{
 		"tune pause", "tune resume", "tune pin", "tune bounds", "tune forget", "search start", "search report", "search stop", "search delete",
-		"elastic finish", "runs delete", "jobs set", "jobs delete", "jobs apply", "jobs split", "share publish", "share resume",
+		"elastic finish", "runs delete", "jobs set", "jobs confirm", "jobs delete", "jobs apply", "jobs split", "share publish", "share resume",
 		"records export", "peers reset", "invite create", "invite revoke", "leave", "members add", "members remove", "org create", "org request",
 		"org delegate", "org import", "org announce", "org rotate", "org revoke", "init", "token create", "token revoke", "backup", "restore",
 	},
