@@ -300,7 +300,7 @@ func TestASlowerModelOfGPUGetsALongerLimit(t *testing.T) {
 	}}
 	j.install(t, newLocalHome(t, "uni", ""))
 	j.search("")
-	for _, command := range []string{"run --job md --dry-run" + submitMD} {
+	for _, command := range []string{"run --job md --dry-run" + submitMD, optionsOfMD} {
 		if got := j.line(command); !strings.Contains(got, "volta") || minutesIn(got) < 1100 || minutesIn(got) > 1300 {
 			t.Errorf("the script has 600 minutes, and a model that is half as fast gets: %s", got)
 		}

@@ -165,8 +165,8 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	for _, note := range plan.Notes {
 		a.Note("%s", note)
 	}
-	if c.Format == "sbatch" && !searched.IsKnown() {
-		if text, err = c.withTimeLimit(a, r, text); err != nil {
+	if c.Format == "sbatch" {
+		if text, err = c.withTimeLimit(a, searched, r, text); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 const (
@@ -20,32 +22,56 @@ const (
 	recurringTime             = 24 * time.Hour
 )
 
-// withTimeLimit completes the options of sbatch for a job whose script no search has seen.
-func (c RecommendCmd) withTimeLimit(a *cmdutil.App, r *karasuv1.RecommendResponse, options string) (string, error) {
+// withTimeLimit adds a longer --time to the options of a slower size, unless the curve of the job's search has done so.
+func (c RecommendCmd) withTimeLimit(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse, options string) (string, error) {
 	first := cmp.Or(r.GetPredictions()...)
-	seconds := first.GetRuntimeHighSeconds()
-	if r.GetJobModel() == nil || seconds == 0 || options == "" {
+	if r.GetJobModel() == nil || first.GetRuntimeHighSeconds() == 0 || options == "" {
 		return options, nil
 	}
 	listed, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: c.Job, Limit: latestRuns})
 	if err != nil {
 		return "", err
 	}
-	// The site's maximum is unknown, and the job's limit may be just that, so it is raised only if it may not suffice.
-	limit := handover.Limit{Seconds: limitInProduction(listed.GetRuns(), r.GetLatest().GetConfiguration()), RaisesOnlyIfNeeded: true}
-	if limit.Seconds == 0 {
-		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu has not seen its limit",
-			report.Seconds(seconds), report.Configuration(first.GetConfiguration()))
+	var longer float64
+	if searched.IsKnown() {
+		own, _ := searched.OwnSize()
+		seconds, ownSeconds := latestSeconds(listed.GetRuns(), first.GetConfiguration()), latestSeconds(listed.GetRuns(), wire.FromConfiguration(own))
+		if ownSeconds > 0 {
+			longer = a.Spool().LongerLimit(a.Ctx, searched, c.Job, a.Getenv, first.GetConfiguration(), seconds, seconds/ownSeconds)
+		}
+	} else {
+		longer = longerLimitOfRuns(a, listed.GetRuns(), first, r.GetLatest())
+	}
+	if longer == 0 {
 		return options, nil
 	}
-	present := r.GetLatest().GetRuntimeSeconds()
-	longer := limit.SecondsIfSlower(first.GetRuntimeSeconds(), first.GetRuntimeSeconds()/present)
-	if present == 0 || longer <= limit.Seconds {
-		return options, nil
-	}
-	a.Note("%s is slower than the job's present size, so it gets --time=%s instead of %s",
-		report.Configuration(first.GetConfiguration()), slurm.Minutes(longer), report.Counted(int(limit.Seconds/60), "minute"))
+	a.Note("%s is slower than the job's own size, so it gets --time=%s", report.Configuration(first.GetConfiguration()), slurm.Minutes(longer))
 	return options + " --time=" + slurm.Minutes(longer), nil
+}
+
+// latestSeconds returns the runtime of the latest completed run on a size, or 0.
+func latestSeconds(runs []*karasuv1.Run, size *karasuv1.Configuration) float64 {
+	for _, run := range slices.Backward(runs) {
+		if proto.Equal(run.GetConfiguration(), size) && run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
+			return run.GetRuntimeSeconds()
+		}
+	}
+	return 0
+}
+
+// longerLimitOfRuns returns the limit for a job whose script no search has seen, or 0 if it keeps its own.
+func longerLimitOfRuns(a *cmdutil.App, runs []*karasuv1.Run, next, present *karasuv1.Prediction) float64 {
+	// The site's maximum is unknown, and the job's limit may be just that, so it is raised only if it may not suffice.
+	limit := handover.Limit{Seconds: limitInProduction(runs, present.GetConfiguration()), RaisesOnlyIfNeeded: true}
+	if limit.Seconds == 0 || present.GetRuntimeSeconds() == 0 {
+		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu has not seen its limit",
+			report.Seconds(next.GetRuntimeHighSeconds()), report.Configuration(next.GetConfiguration()))
+		return 0
+	}
+	if longer := limit.SecondsIfSlower(next.GetRuntimeSeconds(), next.GetRuntimeSeconds()/present.GetRuntimeSeconds()); longer > limit.Seconds {
+		return longer
+	}
+	return 0
 }
 
 // limitInProduction returns the longest time limit that a recurring job has had on its present size, or 0. The runs are oldest first.
