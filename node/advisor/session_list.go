@@ -2,9 +2,11 @@ package advisor
 
 import (
 	"context"
+	"slices"
 
 	"github.com/karasu-project/karasu/node/advisor/searches"
 	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -65,6 +67,9 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	state.CostUnit = string(e.unitAmong(p.Candidates))
 	state.Scaling, state.WarmStart = scaling, t.followedWarmStart()
 	state.UnmeasuredCommand = t.CommandPhase() == searches.Unmeasured
+	described := &karasuv1.SearchState{Next: &karasuv1.Suggestion{Stop: t.Result.Stopped, Advice: t.Result.Advice}}
+	t.Describe(described)
+	state.StopReason, state.Claims = described.GetStopReason(), jobs.FromConfigurations(slices.Concat(t.Claims, t.RepeatClaims))
 	state.Steps, _ = a.steps(e, p, known)
 	if known.Incumbent >= 0 {
 		state.Incumbent = option{Candidate: p.Candidates[known.Incumbent]}.message()

@@ -55,7 +55,7 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 	table := NewTable("JOB", "STATE", "BASELINE", "NEXT RUN", ">RUNS", ">TRIALS", ">FAILED", ">LATE", ">SAVED")
 	for _, t := range list.GetTunings() {
 		s := t.GetSavings()
-		table.Add(t.GetJob(), t.GetState(), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
+		table.Add(t.GetJob(), strings.Join(TuningStates(t), ", "), TunedConfiguration(t.GetBaseline()), TunedConfiguration(t.GetNext()),
 			Number(s.GetRuns()), Number(s.GetTrials()), Number(s.GetFailures()), Number(s.GetDeadlineMisses()), SavedAmounts(s))
 	}
 	fmt.Fprintf(w, "%s\n\n", SavingsHeadline(list.GetTotal()))
@@ -72,7 +72,7 @@ func PrintTunings(w *bytes.Buffer, list *karasuv1.ListTuningsResponse) {
 
 // PrintTuning prints a job's next configuration, savings, limits and latest runs.
 func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
-	fmt.Fprintf(w, "%s: next run on %s (%s): %s.\n%s\n\n", Clean(t.GetJob()), TunedConfiguration(t.GetNext()), t.GetState(), Clean(t.GetReason()), SavingsHeadline(t.GetSavings()))
+	fmt.Fprintf(w, "%s: next run on %s (%s): %s.\n%s\n\n", Clean(t.GetJob()), TunedConfiguration(t.GetNext()), strings.Join(TuningStates(t), ", "), Clean(t.GetReason()), SavingsHeadline(t.GetSavings()))
 	line := func(when bool, name, format string, args ...any) {
 		if when {
 			fmt.Fprintf(w, "%-14s %s\n", name+":", fmt.Sprintf(format, args...))

@@ -3,6 +3,7 @@ package tune
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"connectrpc.com/connect"
 
@@ -48,7 +49,10 @@ func (c statusCmd) Run(a *cmdutil.App) error {
 		if err != nil {
 			return err
 		}
-		return c.Show(a, res.Msg, func(w *bytes.Buffer) { report.PrintTunings(w, res.Msg) })
+		return c.Show(a, res.Msg, func(w *bytes.Buffer) {
+			report.PrintTunings(w, res.Msg)
+			printStopped(a, w, res.Msg.GetTunings()...)
+		})
 	}
 	res, err := daemon.GetTuning(a.Ctx, connect.NewRequest(&karasuv1.GetTuningRequest{Job: c.Job}))
 	if err != nil {
@@ -58,7 +62,33 @@ func (c statusCmd) Run(a *cmdutil.App) error {
 		if report.PrintTuning(w, res.Msg.GetTuning()); c.Explain {
 			report.PrintRuledOut(w, res.Msg.GetTuning().GetRuledOut())
 		}
+		printStopped(a, w, res.Msg.GetTuning())
 	})
+}
+
+// stoppedWaitMillis bounds the analysis of changed jobs that [printStopped] waits for.
+const stoppedWaitMillis = 2000
+
+// printStopped names the tuned jobs that no longer run. Only an analysis knows them, and the status does not fail without one.
+func printStopped(a *cmdutil.App, w *bytes.Buffer, tunings ...*karasuv1.TuningStatus) {
+	daemon, err := cmdutil.Service(a, karasuv1connect.NewAnalyzeServiceClient)
+	if err != nil || len(tunings) == 0 {
+		return
+	}
+	var analyses []*karasuv1.JobAnalysis
+	if len(tunings) == 1 {
+		if res, err := daemon.AnalyzeJob(a.Ctx, connect.NewRequest(&karasuv1.AnalyzeJobRequest{Job: tunings[0].GetJob()})); err == nil {
+			analyses = append(analyses, res.Msg.GetJob())
+		}
+	} else if res, err := daemon.AnalyzeFleet(a.Ctx, connect.NewRequest(&karasuv1.AnalyzeFleetRequest{Sort: "job", MaxWaitMs: stoppedWaitMillis})); err == nil {
+		analyses = res.Msg.GetJobs()
+	}
+	for _, j := range analyses {
+		isTuned := func(t *karasuv1.TuningStatus) bool { return t.GetJob() == j.GetJob() }
+		if text := report.DescribeStopped(j); text != "" && slices.ContainsFunc(tunings, isTuned) {
+			fmt.Fprintf(w, "\n%s\n", text)
+		}
+	}
 }
 
 // control is embedded in the commands that change one job.
