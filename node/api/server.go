@@ -72,7 +72,7 @@ func NewServer(service karasuv1connect.KarasuServiceHandler, o Options) *Server 
 // HandlerOptions returns the size limit, codecs, error codes and metrics common to all services.
 func (s *Server) HandlerOptions() connect.HandlerOption {
 	outermost := connect.WithInterceptors(connect.UnaryInterceptorFunc(s.confine), connect.UnaryInterceptorFunc(s.track),
-		connect.UnaryInterceptorFunc(s.logChanges), connect.UnaryInterceptorFunc(s.annotate))
+		connect.UnaryInterceptorFunc(s.logChanges), connect.UnaryInterceptorFunc(s.annotate), connect.UnaryInterceptorFunc(keepStoredOnly))
 	return connect.WithHandlerOptions(outermost, connect.WithHandlerOptions(handlerOptions(s.opts.Observer)...))
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
-// TestBrowser walks every page and action by keyboard, at a width of 400 px.
+// TestBrowser walks every page and action by keyboard, at a width of 390 px.
 func TestBrowser(t *testing.T) {
 	b, d := startBrowser(t), newDaemon(t, markupOrg)
 	b.run("login", d.testLogin, 401)
@@ -106,14 +106,14 @@ func testEmptyAndStopped(t *testing.T, b *browser) {
 func (d *daemon) testJob(t *testing.T, b *browser) {
 	b.open(d.LoginURL())
 	b.follow("nightly-orders")
-	b.see(".advice", "Use 1xexec-2c-2g")
+	b.see(".advice", "Use 1 executor (2 cores, 2 GiB)")
 	b.see(".charts", "Runtime per run", "Cost per run", "80% interval", "Ideal", "Pareto front", "Proposed")
 	b.activate("Copy")
 	b.await("(await navigator.clipboard.readText()).startsWith('--conf spark.')")
 
 	b.eval("$('.chart').focus()")
 	b.do("Input.dispatchKeyEvent", object{"type": "keyDown", "key": "ArrowRight"})
-	b.see("#tip", "4xexec-2c-2g", "UTC")
+	b.see("#tip", "4 executors (2 cores, 2 GiB)", "UTC")
 	at, ok := b.eval("(e => (e.scrollIntoView({block: 'center'}), e.getBoundingClientRect().toJSON()))($('#stages [data-tip]'))").(object)
 	if !ok {
 		t.Fatal("the timeline has no stage")
@@ -126,11 +126,11 @@ func (d *daemon) testJob(t *testing.T, b *browser) {
 
 	b.fill("deadline", markupJob)
 	b.follow("Predict")
-	b.see("#invalid", "The deadline must be a duration")
+	b.seeProblem("deadline", markupJob, "Enter a duration")
 	b.fill("deadline", "10m")
 	b.fill("input", "2 GB")
 	b.follow("Predict")
-	b.see("main", "for a deadline of 10m", "for 2.0 GB of input")
+	b.see("main", "for a deadline of 10 min", "for 2.0 GB of input")
 	b.follow("Reset")
 	b.await("$('.advice h2').innerText === 'Advice'")
 }
@@ -167,7 +167,7 @@ func (d *daemon) testTuning(t *testing.T, b *browser) {
 		button string
 		paused bool
 		pin    uint32
-	}{{"Pause tuning", true, 0}, {"Resume tuning", false, 0}, {"Pin", false, 6}, {"Unpin 6xm5.xlarge", false, 0}} {
+	}{{"Pause tuning", true, 0}, {"Resume tuning", false, 0}, {"Pin", false, 6}, {"Unpin 6 × m5.xlarge", false, 0}} {
 		if step.pin > 0 {
 			b.fill("nodes", fmt.Sprint(step.pin))
 		}
@@ -207,21 +207,24 @@ func (d *daemon) testSharing(t *testing.T, b *browser) {
 	storePending("new " + markupJob)
 	b.open(d.LoginURL())
 	b.follow("secret", "What peers see")
-	b.see("#private", "12m57s")
+	b.see("#private", "12 min 57 s")
 	b.see("#public", "Nothing.")
 	pseudonym := fmt.Sprint(b.eval("$('#next code').innerText"))
-	for _, step := range [][2]string{{"Approve", "published"}, {"Retract", "retracted"}, {"Resume publishing", "published"}} {
-		b.follow(step[0])
-		b.see("#state", step[1])
+	for _, step := range []struct {
+		controls []string
+		state    string
+	}{{[]string{"Review and approve", "Publish 1 job"}, "published"}, {[]string{"Retract"}, "retracted"}, {[]string{"Review and resume", "Publish 1 job"}, "published"}} {
+		b.follow(step.controls...)
+		b.see("#state", step.state)
 		stored := strings.Contains(call(t, d.api.ListRecords, &karasuv1.ListRecordsRequest{Usable: true}).String(), pseudonym)
 		shown := fmt.Sprint(b.eval("$('#public').textContent"))
-		if stored != (step[1] == "published") || stored != strings.Contains(shown, pseudonym) || strings.Contains(shown, "secret") {
-			t.Errorf("after %s: the record exists: %t; peers are said to see %s", step[0], stored, shown)
+		if stored != (step.state == "published") || stored != strings.Contains(shown, pseudonym) || strings.Contains(shown, "secret") {
+			t.Errorf("after %s: the record exists: %t; peers are said to see %s", step.controls, stored, shown)
 		}
 	}
 	b.follow("Sharing", "Review and approve")
 	storePending("after-the-preview")
-	b.follow("Approve 4 jobs")
+	b.follow("Publish 4 jobs")
 	b.fill("state", "unapproved")
 	b.follow("Filter")
 	b.await("$('tbody').rows.length === 1 && $('tbody a').innerText === 'after-the-preview'")
@@ -231,6 +234,7 @@ func (d *daemon) testAudit(_ *testing.T, b *browser) {
 	b.open(d.LoginURL())
 	b.follow("Sharing", "Audit log")
 	b.see("tbody", "aws-ec2/spark/sql", "12D3Koo")
+	b.await("(await Promise.all([...document.querySelectorAll('tbody a')].map(a => fetch(a.href)))).every(r => r.ok)")
 	b.follow("Run summary")
 	b.activate("Every field, as JSON")
 	b.see("main", markupOrg, `"ok_runs"`)

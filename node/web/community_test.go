@@ -106,7 +106,7 @@ func (b *browser) photograph(name string) {
 		return
 	}
 	b.do("Emulation.setScrollbarsHidden", object{"hidden": true})
-	for _, width := range []int{1280, 400} { // the tests continue at the last
+	for _, width := range []int{1280, phoneWidth} { // the tests continue at the last
 		b.do("Emulation.setDeviceMetricsOverride", object{"width": width, "height": 700, "deviceScaleFactor": 1, "mobile": false})
 		for _, theme := range []string{"dark", "light"} {
 			b.eval("document.documentElement.dataset.theme = %q", theme)
@@ -159,7 +159,7 @@ func TestBrowserWithThreeContributors(t *testing.T) {
 		b.fill("on", "campus/highmem")
 		b.fill("nodes", "4, 16")
 		b.follow("Recommend")
-		b.await("!$('#new-job pre') && [...$('#ranking tbody').rows].map(r => r.cells[0].innerText).join() === '4xhighmem,16xhighmem'")
+		b.await("!$('#new-job pre') && [...$('#ranking tbody').rows].map(r => r.cells[0].innerText).join() === '4 × highmem,16 × highmem'")
 		b.see("#ranking", "Core hours")
 		b.see("#sources", "Edinburgh", "Uppsala")
 		b.photograph("3-answer")

@@ -16,6 +16,9 @@ import (
 // patience bounds every wait. Only failing tests reach it.
 const patience = time.Minute
 
+// phoneWidth is that of the browser, in pixels.
+const phoneWidth = 390
+
 type object = map[string]any
 
 // browser drives one tab of headless Chromium with the DevTools protocol over a pipe.
@@ -68,14 +71,17 @@ func startBrowser(t *testing.T) *browser {
 	b.do("Log.enable", object{})
 	b.do("Runtime.enable", object{})
 	b.do("Emulation.setFocusEmulationEnabled", object{"enabled": true})
-	b.do("Emulation.setDeviceMetricsOverride", object{"width": 400, "height": 700, "deviceScaleFactor": 1, "mobile": false})
+	b.do("Emulation.setDeviceMetricsOverride", object{"width": phoneWidth, "height": 700, "deviceScaleFactor": 1, "mobile": false})
 	return b
 }
+
+type cookie struct{ Name, Value string }
 
 // result has the fields of protocol results that the tests read.
 type result struct {
 	TargetID, SessionID, Data string
 	Result                    struct{ Value any }
+	Cookies                   []cookie
 }
 
 func (b *browser) try(method string, params object) (result, error) {
@@ -152,12 +158,45 @@ func (b *browser) navigate(action func()) {
 	for problem, condition := range map[string]string{
 		"has no heading":             "!$('h1')",
 		"treats a name as markup":    "$('img')",
-		"is wider than 400 px":       "document.documentElement.scrollWidth > innerWidth",
+		"is wider than a phone":      "document.documentElement.scrollWidth > innerWidth",
 		"has a field without label":  "[...document.querySelectorAll('select, input:not([type=hidden])')].some(e => !e.labels.length && !e.ariaLabel)",
 		"loads from another address": "performance.getEntriesByType('resource').some(e => !e.name.startsWith(location.origin))",
 	} {
 		if b.eval("Boolean(%s)", condition) != false {
 			b.t.Errorf("%v %s", b.eval("location.href"), problem)
+		}
+	}
+}
+
+func (b *browser) back() {
+	b.t.Helper()
+	b.navigate(func() { b.eval("history.back()") })
+}
+
+func (b *browser) reload() {
+	b.t.Helper()
+	b.navigate(func() { b.do("Page.reload", object{}) })
+}
+
+// click presses the mouse on an element. count is 2 for the second half of a double click.
+func (b *browser) click(selector string, count int) {
+	b.t.Helper()
+	b.await("$(%q)", selector)
+	at, _ := b.eval("(e => (e.scrollIntoView({block: 'center'}), e.getBoundingClientRect()))($(%q)).toJSON()", selector).(object)
+	left, _ := at["left"].(float64)
+	top, _ := at["top"].(float64)
+	for _, event := range []string{"mousePressed", "mouseReleased"} {
+		b.do("Input.dispatchMouseEvent", object{"type": event, "x": left + 8, "y": top + 8, "button": "left", "clickCount": count})
+	}
+}
+
+// lacks fails if an element shows one of the texts.
+func (b *browser) lacks(selector string, texts ...string) {
+	b.t.Helper()
+	shown, isThere := b.eval("$(%q).innerText", selector).(string)
+	for _, text := range texts {
+		if !isThere || strings.Contains(shown, text) {
+			b.t.Errorf("%s is missing or shows %q:\n%s", selector, text, shown)
 		}
 	}
 }

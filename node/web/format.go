@@ -21,22 +21,21 @@ import (
 // formats are the functions of the templates. All return plain text or messages, never markup.
 func formats() template.FuncMap {
 	return template.FuncMap{
-		"doubts": report.DescribeDoubts, "production": report.DescribeProduction, "warmStart": report.WarmStart, "age": studyAge,
+		"doubts": report.DescribeDoubts, "warmStart": report.WarmStart, "age": studyAge,
 		"clean": report.Clean, "dash": report.Dash, "input": report.PublishedInput, "metrics": report.Metrics, "listed": report.Listed,
 		"number": report.Number, "counted": report.Counted[uint32], "count": report.Counted[int], "figure": report.Figure,
-		"seconds": report.Seconds, "bytes": report.Size, "percent": report.Percent, "fraction": report.Fraction,
-		"headline": report.AdviceHeadline, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
+		"seconds": duration, "bytes": report.Size, "percent": report.Percent, "fraction": report.Fraction,
+		"prose": prose, "sizeOf": sizeOf, "inDoubt": report.IsInDoubt, "states": report.TuningStates, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
 		"alternative": report.AlternativeHeadline, "backtest": report.BacktestText, "sentences": report.FindingSentences,
 		"outcomes": report.PeerOutcomesText, "savings": report.SavingsHeadline, "verdict": report.CheckpointVerdict, "steps": report.CheckpointSteps, "plan": report.ElasticPlan,
 		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "saved": saved, "margins": margins, "size": size, "when": when,
 		"evidence": printed(report.PrintEvidence), "body": printed(report.PrintRecordBody), "planCost": report.ElasticCost,
 		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
 		"title": report.Title, "spendingCaveat": report.SpendingCaveat, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
-		"shapeLegend": func() string { return report.ShapeLegend },
-		"advice":      func(j *karasuv1.JobAnalysis) string { return symbols(report.AdviceLabel(j)) },
-		"share":       func(v *float64) string { return report.Optional(v, report.Percent) },
-		"topic":       report.TopicTitle,
-		"kind":        func(k karasuv1.RecordKind) string { return capital(strings.ReplaceAll(report.RecordKind(k), "_", " ")) },
+		"advice": adviceLabel,
+		"share":  func(v *float64) string { return report.Optional(v, report.Percent) },
+		"topic":  report.TopicTitle,
+		"kind":   func(k karasuv1.RecordKind) string { return capital(strings.ReplaceAll(report.RecordKind(k), "_", " ")) },
 		"speed": func(ratio float64) string {
 			return cmp.Or(report.ComparedText(ratio, "%s faster", "%s slower"), "equal")
 		},
@@ -71,7 +70,7 @@ func sentence(s string) string {
 	if s != "" && strings.TrimRight(s, ".?") == s {
 		s += "."
 	}
-	return capital(report.Clean(s))
+	return capital(prose(s))
 }
 
 func dollars(usd float64) string {
@@ -109,26 +108,6 @@ func margins(s *karasuv1.RealisedSavings) string {
 		}
 	}
 	return strings.Join(amounts, ", ")
-}
-
-// sized is a message with a configuration.
-type sized interface {
-	GetMachineType() string
-	GetScaleOut() uint32
-}
-
-func size(c sized) string {
-	j, _ := c.(*karasuv1.JobAnalysis)
-	return symbols(report.ClusterSize(c.GetMachineType(), c.GetScaleOut(), j.GetDynamicAllocation()))
-}
-
-func sameSize(a, b sized) bool {
-	return a.GetMachineType() == b.GetMachineType() && a.GetScaleOut() == b.GetScaleOut()
-}
-
-// symbols replaces the ASCII of a maximum size by its typographic sign.
-func symbols(s string) string {
-	return report.Clean(strings.Replace(s, "<=", "≤ ", 1))
 }
 
 // instant reads any of the API's times: RFC 3339, milliseconds or a timestamp. Unknown is zero.

@@ -3,16 +3,11 @@ package web
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
-	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -28,15 +23,18 @@ type jobView struct {
 	File bool
 	// Deadline is that of the form or else of tuning, in seconds; 0 is none.
 	Deadline float64
-	// Problem says why the what-if form was not applied.
-	Problem string
+	// WhatIf is the form of the question, and Posted that of an action. Both are nil in a report.
+	WhatIf, Posted *form
+	// Recommended is nil if karasu recommend names no size.
+	Recommended *recommendation
 	// Solo is the analysis without peers; nil if they were not used.
 	Solo *karasuv1.JobAnalysis
 	// Tuning is nil unless the job is tuned.
 	Tuning *karasuv1.TuningStatus
 	Stages stagesView
 	// HasSearch is true if the job has a search, whose page it then links to.
-	HasSearch bool
+	HasSearch           bool
+	hasUnfinishedSearch bool
 	// isOnSlurm is true if the job is known to be submitted to Slurm.
 	isOnSlurm bool
 	// Versions is empty unless the job has several, or several workloads.
@@ -54,35 +52,32 @@ func (r request) describeDoubts(doubts []*karasuv1.Doubt) []string {
 }
 
 func (s *site) job(ctx context.Context, r request) (*page, error) {
+	// Peers see a question, so only the user may ask one, and not a page that updates itself.
+	ctx = context.WithValue(ctx, storedOnlyKey{}, true)
 	tuning, err := call(ctx, s.tune.GetTuning, &karasuv1.GetTuningRequest{Job: r.Get("name")})
 	if err != nil && connect.CodeOf(err) != connect.CodeNotFound {
 		return nil, err
 	}
-	v := &jobView{Query: r.query, Tuning: tuning.GetTuning()}
-	usual := &karasuv1.AnalyzeJobRequest{Job: r.Get("name")}
-	var res *karasuv1.AnalyzeJobResponse
-	question, err := whatIf(r.query, usual)
-	if err == nil {
-		res, err = call(ctx, s.analyze.AnalyzeJob, question)
-	}
-	if connect.CodeOf(err) == connect.CodeInvalidArgument {
-		v.Problem, question = message(err), usual
-		res, err = call(ctx, s.analyze.AnalyzeJob, question)
-	}
+	v := &jobView{Query: r.query, Tuning: tuning.GetTuning(), WhatIf: &form{values: r.Values}, Posted: r.posted}
+	question, analysis, err := s.analyzeWhatIf(ctx, r.Get("name"), v.WhatIf)
 	if err != nil {
 		return nil, err
 	}
-	v.JobAnalysis, v.Deadline = res.GetJob(), cmp.Or(question.GetDeadlineSeconds(), res.GetJob().GetGoal().GetTargetSeconds())
+	v.JobAnalysis, v.Deadline = analysis, cmp.Or(question.GetDeadlineSeconds(), analysis.GetGoal().GetTargetSeconds())
+	if v.Recommended, err = s.recommend(ctx, question, analysis); err != nil {
+		return nil, err
+	}
 	if v.GetScalingBasis() == report.BasisPeers {
 		question.Solo = true
-		if res, err = call(ctx, s.analyze.AnalyzeJob, question); err != nil {
+		res, err := call(ctx, s.analyze.AnalyzeJob, question)
+		if err != nil {
 			return nil, err
 		}
 		v.Solo = res.GetJob()
 	}
 	if r.status.GetSearches() > 0 {
-		_, err := call(ctx, s.main.GetSearch, &karasuv1.GetSearchRequest{Job: v.GetJob()})
-		v.HasSearch = err == nil
+		res, err := call(ctx, s.main.GetSearch, &karasuv1.GetSearchRequest{Job: v.GetJob()})
+		v.HasSearch, v.hasUnfinishedSearch = err == nil, err == nil && res.GetState().GetStopReason() == ""
 	}
 	v.isOnSlurm = s.isOnSlurm(ctx, v.JobAnalysis)
 	v.Versions = s.versions(ctx, v.GetJob())
@@ -91,48 +86,13 @@ func (s *site) job(ctx context.Context, r request) (*page, error) {
 	return &page{Title: v.GetJob(), template: "job", view: v}, nil
 }
 
-// whatIf applies the form to the usual request.
-func whatIf(q query, usual *karasuv1.AnalyzeJobRequest) (*karasuv1.AnalyzeJobRequest, error) {
-	out := proto.CloneOf(usual)
-	if text := strings.TrimSpace(q.Get("input")); text != "" {
-		n, err := units.ParseBytes(text)
-		if err != nil || n == 0 || lacksUnit(text) {
-			return nil, invalid("the input must be a size with a unit, such as 200 GB, not %.40q", text)
-		}
-		out.InputBytes = float64(n)
-	}
-	if text := strings.TrimSpace(q.Get("deadline")); text != "" {
-		seconds, err := units.ParseSeconds(text)
-		if err != nil || seconds <= 0 || lacksUnit(text) {
-			return nil, invalid("the deadline must be a duration with a unit, such as 30m or 1h15m, not %.40q", text)
-		}
-		out.DeadlineSeconds = seconds
-	}
-	return out, nil
+// InProduction says which size production gets, or is "".
+func (v *jobView) InProduction() string {
+	return describeProduction(v.GetProduction(), v.hasUnfinishedSearch)
 }
 
-// lacksUnit reports a bare number, which in a form rarely means bytes or seconds.
-func lacksUnit(text string) bool { return strings.Trim(text, "0123456789., ") == "" }
-
-func (s *site) updateTuning(ctx context.Context, form url.Values) (string, error) {
-	update, back := &karasuv1.UpdateTuningRequest{Job: form.Get("name")}, jobLink(form.Get("name"))
-	switch action := form.Get("do"); action {
-	case "pause", "resume":
-		update.Paused = new(action == "pause")
-	case "unpin":
-		update.Unpin = true
-	case "pin":
-		n, err := strconv.ParseUint(form.Get("nodes"), 10, 31)
-		if err != nil || n == 0 {
-			return back, invalid("the size to pin must be a whole number from 1, not %.20q", form.Get("nodes"))
-		}
-		update.Pin = &karasuv1.Configuration{ScaleOut: uint32(n), MachineType: strings.TrimSpace(form.Get("type"))}
-	default:
-		return back, invalid("unknown action %.20q", action)
-	}
-	_, err := call(ctx, s.tune.UpdateTuning, update)
-	return back, err
-}
+// HasStopped reports whether the job no longer runs.
+func (v *jobView) HasStopped() bool { return report.JobStatus(v.JobAnalysis) == report.StatusStopped }
 
 // runRow is a run with what tuning knows about it.
 type runRow struct {

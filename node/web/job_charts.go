@@ -45,7 +45,7 @@ func (v *jobView) backtestChart() *chart.Chart {
 	var measured []chart.Point
 	replayed := map[bool][]chart.Point{}
 	for _, r := range sample {
-		tip := fmt.Sprintf("%s UTC\nTook %s\nWould take %s", when(r.GetStart()), report.Seconds(r.GetRuntimeSeconds()), report.Seconds(r.GetReplayedSeconds()))
+		tip := fmt.Sprintf("%s UTC\nTook %s\nWould take %s", when(r.GetStart()), duration(r.GetRuntimeSeconds()), duration(r.GetReplayedSeconds()))
 		measured = append(measured, chart.Point{X: unix(r.GetStart()), Y: r.GetRuntimeSeconds()})
 		replayed[r.GetLate()] = append(replayed[r.GetLate()], chart.Point{X: unix(r.GetStart()), Y: r.GetReplayedSeconds(), Tip: tip})
 	}
@@ -101,7 +101,7 @@ func (v *jobView) historyChart(title string, unit chart.Unit, value func(runRow)
 }
 
 func (r runRow) tip() string {
-	text := report.Seconds(r.GetRuntimeSeconds())
+	text := duration(r.GetRuntimeSeconds())
 	if amount := costOf(r.AnalyzedRun); amount != report.Unknown {
 		text += ", " + amount
 	}
@@ -122,7 +122,7 @@ func (r runRow) tip() string {
 
 func predictionTip(p *karasuv1.ScalingPoint) string {
 	text := fmt.Sprintf("%s\n%s (80%%: %s to %s)", size(p),
-		report.Seconds(p.GetRuntimeSeconds()), report.Seconds(p.GetRuntimeLowSeconds()), report.Seconds(p.GetRuntimeHighSeconds()))
+		duration(p.GetRuntimeSeconds()), duration(p.GetRuntimeLowSeconds()), duration(p.GetRuntimeHighSeconds()))
 	if amount := costOf(p); amount != report.Unknown {
 		text += "\n" + amount + " per run"
 	}
@@ -170,7 +170,7 @@ func (v *jobView) scalingChart() *chart.Chart {
 
 func (v *jobView) frontChart() *chart.Chart {
 	c := &chart.Chart{Title: "Cost versus runtime", XLabel: "Runtime", X: chart.Seconds, Y: chart.Dollars}
-	if v.GetScalingBasis() == report.BasisStreaming {
+	if v.GetScalingBasis() == report.BasisStreaming || report.IsInDoubt(v.JobAnalysis) { // its best sizes would be advice
 		return c
 	}
 	points := slices.DeleteFunc(slices.Concat(v.GetScaling(), v.GetAlsoTried()), func(p *karasuv1.ScalingPoint) bool { return p.CostUsd == nil })

@@ -1,12 +1,11 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -16,6 +15,9 @@ const (
 	firstWaitMillis      = 100
 	backgroundWaitMillis = 1000
 )
+
+// namedFailing is the number of failing jobs that the warning names.
+const namedFailing = 5
 
 // jobsView is the list of jobs.
 type jobsView struct {
@@ -30,8 +32,12 @@ type jobsView struct {
 	Searches uint32
 	// Columns that would be empty are left out.
 	HasIdle, HasMonthly, HasSaving, HasChanges bool
-	// HasShapes is true if a job's sizes count executors.
-	HasShapes bool
+	// Form is nil in a report.
+	Form *form
+	// HasPeriod is true if the user has chosen one. Figures that cannot be limited to it are then left out.
+	HasPeriod bool
+	// Failing are the first of the jobs that fail repeatedly.
+	Failing []jobRow
 }
 
 type jobRow struct {
@@ -40,18 +46,39 @@ type jobRow struct {
 	Drift *karasuv1.RuntimeChange
 }
 
-// Status, Note and Spent are the job's cells.
-func (r jobRow) Status() string { return report.JobStatus(r.JobAnalysis) }
-func (r jobRow) Note() string   { return strings.ToLower(report.JobNote(r.JobAnalysis)) }
-func (r jobRow) Spent() string  { return report.Spent(r.GetSpend()) }
+// Status, Saving and Spent are the job's cells.
+func (r jobRow) Status() string  { return report.JobStatus(r.JobAnalysis) }
+func (r jobRow) Saving() float64 { return possibleSaving(r.JobAnalysis) }
+func (r jobRow) Spent() string   { return report.Spent(r.GetSpend()) }
+
+// Note labels a job that is not a live batch job.
+func (r jobRow) Note() string {
+	if r.Status() == report.StatusStopped {
+		return "no longer runs"
+	}
+	return strings.ToLower(report.JobNote(r.JobAnalysis))
+}
+
+// firstFailing returns a few rows of jobs that fail repeatedly.
+func firstFailing(rows []jobRow) []jobRow {
+	failing := slices.DeleteFunc(slices.Clone(rows), func(r jobRow) bool { return r.Status() != report.StatusFailing })
+	return failing[:min(len(failing), namedFailing)]
+}
 
 // Changed returns the job's latest changes.
 func (r jobRow) Changed() []*karasuv1.FollowUp { return report.ListedFollowUps(r.JobAnalysis) }
 
-// Period, Kinds and SpendNotes describe the spend.
-func (v *jobsView) Period() string       { return report.SpendPeriod(v.GetTotals().GetSpend()) }
-func (v *jobsView) Kinds() string        { return report.SpendKinds(v.GetTotals().GetSpend()) }
-func (v *jobsView) SpendNotes() []string { return report.SpendNotes(v.GetTotals().GetSpend()) }
+// Period and Kinds describe the spend.
+func (v *jobsView) Period() string { return report.SpendPeriod(v.GetTotals().GetSpend()) }
+func (v *jobsView) Kinds() string  { return report.SpendKinds(v.GetTotals().GetSpend()) }
+
+// SpendNotes say what the spend includes and lacks.
+func (v *jobsView) SpendNotes() []string {
+	if v.ChoosesTag() {
+		return nil
+	}
+	return report.SpendNotes(v.GetTotals().GetSpend())
+}
 
 // Covered and CoveredFailures name the runs that the spend covers.
 func (v *jobsView) Covered() string {
@@ -70,10 +97,8 @@ func newJobsView(fleet *karasuv1.AnalyzeFleetResponse) *jobsView {
 			row.Drift = changes[len(changes)-1]
 		}
 		v.Rows, v.HasIdle = append(v.Rows, row), v.HasIdle || j.IdleShare != nil
-		_, isShape := model.ParseExecutorShape(j.GetMachineType())
-		v.HasShapes = v.HasShapes || isShape
 		v.HasChanges = v.HasChanges || len(j.GetFollowUps()) > 0
-		v.HasMonthly, v.HasSaving = v.HasMonthly || j.MonthlyCostUsd != nil, v.HasSaving || j.GetAdvice().GetSavingUsd() > 0
+		v.HasMonthly, v.HasSaving = v.HasMonthly || j.MonthlyCostUsd != nil, v.HasSaving || row.Saving() > 0
 	}
 	return v
 }
@@ -85,19 +110,22 @@ func (s *site) jobs(ctx context.Context, r request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &karasuv1.AnalyzeFleetRequest{
-		Filter: strings.TrimSpace(r.Get("filter")), Action: r.Get("advice"), Sort: r.Get("sort"), Reverse: r.Get("reverse") != "",
-		Offset: offset, Limit: pageSize, MaxWaitMs: firstWaitMillis, Since: r.Get("since"), Until: r.Get("until"), By: strings.TrimSpace(r.Get("by")),
-	}
-	if r.background {
-		list.MaxWaitMs = backgroundWaitMillis
-	}
-	fleet, err := call(ctx, s.analyze.AnalyzeFleet, list)
+	f := &form{values: r.Values}
+	list := fleetRequest(r, f)
+	fleet, err := s.fleetPage(ctx, list, offset)
 	if err != nil {
 		return nil, err
 	}
 	v := newJobsView(fleet)
-	v.Query, v.Pager, v.Unassigned = r.query, r.pager(offset, fleet.GetTotals().GetJobs()), r.status.GetUnmatchedExecutions()
+	v.Form, v.HasPeriod = f, hasPeriod(list)
+	if fleet.GetTotals().GetJobsFailing() > 0 { // they may be on another page, but come first in the usual order
+		list.Sort, list.Reverse = "", false
+		if fleet, err = s.fleetPage(ctx, list, 0); err != nil {
+			return nil, err
+		}
+		v.Failing = firstFailing(newJobsView(fleet).Rows)
+	}
+	v.Query, v.Pager, v.Unassigned = r.query, r.pager(offset, v.GetTotals().GetJobs()), r.status.GetUnmatchedExecutions()
 	v.Searches = r.status.GetSearches()
 	return &page{Title: "Jobs", template: "jobs", view: v}, nil
 }
@@ -115,7 +143,7 @@ func (v *jobsView) Column(label, key string) column {
 	if v.File {
 		return c
 	}
-	if cmp.Or(v.Query.Get("sort"), "saving") == key {
+	if v.Query.Get("sort") == key {
 		reversed := v.Query.Get("reverse") != ""
 		if c.Order = "descending"; reversed != (key == "job") {
 			c.Order = "ascending"

@@ -3,11 +3,9 @@ package web
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -75,29 +73,9 @@ func (v *topicView) newJobSettings() (*karasuv1.SearchSettings, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := v.Query
-	for text := range strings.FieldsSeq(strings.ReplaceAll(q.Get("nodes"), ",", " ")) {
-		nodes, err := strconv.ParseUint(text, 10, 32)
-		if err != nil {
-			return nil, invalid("the sizes must be whole numbers such as 8,16,32: %.40q", text)
-		}
-		settings.ScaleOuts = append(settings.ScaleOuts, uint32(nodes))
-	}
-	if text := strings.TrimSpace(q.Get("input")); text != "" {
-		size, err := units.ParseBytes(text)
-		if err != nil {
-			return nil, invalid("the input must be a size such as 200GB: %.40q", text)
-		}
-		settings.Workload.InputBytes = float64(size)
-	}
-	if text := strings.TrimSpace(q.Get("deadline")); text != "" {
-		seconds, err := units.ParseSeconds(text)
-		if err != nil {
-			return nil, invalid("the deadline must be a duration such as 30m: %.40q", text)
-		}
-		settings.TargetSeconds = seconds
-	}
-	return settings, nil
+	f := v.Form
+	settings.Workload.InputBytes, settings.TargetSeconds, settings.ScaleOuts = f.bytes("input"), f.seconds("deadline"), f.counts("nodes")
+	return settings, f.err()
 }
 
 // newJobAnswer is a recommendation with its sources.
@@ -119,7 +97,7 @@ func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer
 	}
 	a := &newJobAnswer{RecommendResponse: res, Headline: "No size can be recommended.", Absolute: res.GetLevelKnown() && !res.GetNoEvidence()}
 	if len(res.GetPredictions()) > 0 {
-		a.Headline = report.RecommendationHeadline(settings, res)
+		a.Headline = prose(report.RecommendationHeadline(settings, res))
 	}
 	return a, nil
 }
@@ -143,6 +121,8 @@ func (a *newJobAnswer) Value(p *karasuv1.Prediction, objective string) string {
 	switch {
 	case value == nil || first == nil || *first == 0:
 		return report.Unknown
+	case a.Absolute && objective == "runtime":
+		return duration(*value)
 	case a.Absolute:
 		return strings.TrimSuffix(report.Objective(objective, *value), " "+report.ObjectiveNoun(objective)) // the heading has the unit
 	}

@@ -19,7 +19,7 @@ func TestAnObservedJobOfUnknownSizeHasPages(t *testing.T) {
 	user := login(t, d.Server)
 	for page, want := range map[string]string{"jobs": "unknown size", "job?name=etl.load": "only observed"} {
 		status, body := user.fetch(t, page, "")
-		if status != http.StatusOK || !strings.Contains(body, want) || strings.Contains(body, "NaN") || regexp.MustCompile(`\b0x`).MatchString(body) {
+		if status != http.StatusOK || !strings.Contains(body, want) || strings.Contains(body, "NaN") || regexp.MustCompile(`\b0(x| ×)`).MatchString(body) {
 			t.Errorf("%s: status %d\n%s", page, status, body)
 		}
 	}

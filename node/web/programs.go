@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -32,7 +31,7 @@ func (s *site) programs(ctx context.Context, r request) (*page, error) {
 		return nil, err
 	}
 	v := programsView{ListProgramsResponse: list, Query: r.query}
-	if v.Ignored, err = s.ignored(ctx, ""); err != nil {
+	if v.Ignored, err = s.ignored(ctx, r.query); err != nil {
 		return nil, err
 	}
 	v.paged, err = paginate(r.query, list.GetPrograms())
@@ -43,26 +42,32 @@ func (s *site) programs(ctx context.Context, r request) (*page, error) {
 type ignoredView struct {
 	Rows  []*karasuv1.IgnoredEvidence
 	Total int
-	// Topic names the page that shows them; it is empty for the list of programs.
-	Topic string
+	// Query is that of the page that shows them.
+	Query query
 }
 
-func (s *site) ignored(ctx context.Context, topic string) (ignoredView, error) {
+func (s *site) ignored(ctx context.Context, q query) (ignoredView, error) {
 	list, err := call(ctx, s.evidence.ListIgnored, &karasuv1.ListIgnoredRequest{})
-	return ignoredView{newest(list.GetIgnored(), pageSize), len(list.GetIgnored()), topic}, err
+	return ignoredView{newest(list.GetIgnored(), pageSize), len(list.GetIgnored()), q}, err
 }
 
-func (s *site) updateIgnored(ctx context.Context, form url.Values) (back string, err error) {
-	back = "programs"
-	if topic := form.Get("name"); topic != "" {
-		back = "topic?name=" + url.QueryEscape(topic)
+// updateIgnored returns to the answer if the page had one, so that the user sees what has changed.
+func (s *site) updateIgnored(ctx context.Context, r request) (next string, err error) {
+	switch {
+	case r.Has("program"):
+		next = "topic" + r.With() + "#new-job"
+	case r.Has("name"):
+		next = "topic" + r.With() + "#ignored"
+	default:
+		next = "programs" + r.With() + "#ignored"
 	}
-	action := form.Get("do")
-	if action != "ignore" && action != "undo" {
-		return back, invalid("unknown action %.20q", action)
+	f := r.posted
+	do := f.text("do")
+	if do != "ignore" && do != "undo" {
+		return next, unknownAction(do)
 	}
 	_, err = call(ctx, s.evidence.Ignore, &karasuv1.IgnoreRequest{
-		Organisation: form.Get("organisation"), Workload: form.Get("workload"), User: form.Get("user"), Undo: action == "undo",
+		Organisation: f.text("organisation"), Workload: f.text("workload"), User: f.text("user"), Undo: do == "undo",
 	})
-	return back + "#ignored", err
+	return next, err
 }

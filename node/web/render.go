@@ -47,6 +47,10 @@ type page struct {
 	Organisations        []choice
 	// Visitor is nil unless the page is shared.
 	Visitor *visitor
+	// ReadOnly reports that the token allows no action, so none is offered.
+	ReadOnly bool
+	// Alert says why an action has changed nothing.
+	Alert string
 	// Held reports that sharing is on hold after a restore.
 	Held bool
 	// RetractionsPending reports that some retractions have reached no peer.

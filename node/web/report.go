@@ -38,6 +38,7 @@ func WriteReport(ctx context.Context, w io.Writer, r Report) error {
 			r.Progress(i+1, len(jobs))
 		}
 	}
+	list.Failing = firstFailing(list.Rows)
 	out, err := (&page{Title: "Job report", template: "report", view: map[string]any{"List": list, "Jobs": jobs}, Frozen: true}).render()
 	if err != nil {
 		return fmt.Errorf("render the report: %w", err)

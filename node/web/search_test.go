@@ -28,15 +28,16 @@ func (d *daemon) testSearch(t *testing.T, b *browser) {
 	}
 	call(t, d.api.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: job, AtLimit: true})
 	b.see("#status", "Why it stopped", "was stopped with its best size")
-	b.see("#best", "Result", "16xm5.xlarge")
+	b.see("#best", "Result", "16 × m5.xlarge")
 	b.see("#spent", "$2.02", "2 trials") // 10.5 node hours at $0.192
-	b.see("#trials", "37m30s", "too slow")
-	b.see("#curve .legend", "80% interval", "Target")
-	b.await("$(%q)", `#curve [data-tip^="8xm5.xlarge"][data-tip*="80%"]`)
+	b.see("#trials", "37 min 30 s", "too slow")
+	b.see("#curve .legend", "80% interval", "Deadline")
+	b.see("#history", "Best cost so far", "Missed the goal")
+	b.await("$(%q)", `#curve [data-tip^="8 × m5.xlarge"][data-tip*="80%"]`)
 
 	b.fill("type", "m6i.xlarge")
 	b.follow("Show")
-	b.await("$(%q)", `#curve [data-tip^="8xm6i.xlarge"]`)
+	b.await("$(%q)", `#curve [data-tip^="8 × m6i.xlarge"]`)
 	b.follow("The job", "Its search")
 	b.see("h1", job)
 }
@@ -64,7 +65,7 @@ func TestBrowserShowsAFinishedSearch(t *testing.T) {
 	b.open(login(t, d.Server).base + "search?name=" + job)
 	b.photograph("search")
 	b.see("#status", "Why it stopped")
-	b.see("#best", "12xm5.4xlarge") // the smallest size that meets the target
+	b.see("#best", "12 × m5.4xlarge") // the smallest size that meets the target
 	b.see("#sources", "synthetic-north")
 	b.open(login(t, d.Server).base + "network")
 	b.see("#effects", job+": Based on")

@@ -66,8 +66,9 @@ func TestBadValuesAndSparseJobs(t *testing.T) {
 	d := newDaemon(t, "acme")
 	d.store(t, daily("orders", 0, 5, 600))
 	for name, change := range map[string]func(*model.Run){
-		"failed":  func(r *model.Run) { r.Outcome, r.RuntimeSeconds = model.Failed, 0 },
-		"undated": func(r *model.Run) { r.Start = model.Run{}.Start },
+		"failed":    func(r *model.Run) { r.Outcome, r.RuntimeSeconds = model.Failed, 0 },
+		"inputless": func(r *model.Run) { r.Workload.InputBytes = 0 },
+		"undated":   func(r *model.Run) { r.Start = model.Run{}.Start },
 		"unpriced": func(r *model.Run) {
 			r.Workload.Infrastructure, r.Configuration.MachineType = "gcp-dataproc", "n1-ultramem-40"
 		},
@@ -93,7 +94,7 @@ func TestBadValuesAndSparseJobs(t *testing.T) {
 		{"job?name=orders&input=200", "", 200, "such as 200 GB"},
 		{"job?name=orders&input=5EB", "", 200, "usual advice"},
 		{"job?name=orders&deadline=30m", "", 200, "Ideal"},
-		{"job?name=orders&deadline=-5m", "", 200, "such as 30m"},
+		{"job?name=orders&deadline=-5m", "", 200, "such as 30 min"},
 		{"jobs?page=0", "", 400, "number from 1"},
 		{"jobs?page=9", "", 200, "past the end"},
 		{"sharing?page=9", "", 200, "past the end"},
@@ -104,9 +105,14 @@ func TestBadValuesAndSparseJobs(t *testing.T) {
 		{"jobs", "", 200, "Spend excludes 2 runs without a start time."},
 		{"training-job?name=none", "", 404, "Not found"},
 		{"nowhere", "", 404, "no page"},
-		{"job", "name=orders&do=pin&nodes=1.5", 400, "whole number"},
-		{"shared-job", "name=orders&do=resume", 400, "is not retracted"},
-		{"approve", "names=", 400, "Name the jobs"},
+		{"jobs?since=1066-10-14", "", 200, "from 1990 to 2200"},
+		{"jobs?by=tag:%3F", "", 200, "No run of this period has a tag"},
+		{"job?name=inputless&input=200GB", "", 200, "no run of the job has an input size"},
+		{"job", "name=orders&do=pin&nodes=1.5", 404, "is not tuned"},
+		{"shared-job", "name=orders&do=resume", 400, "Unknown action"},
+		{"shared-job", "do=retract", 400, "Name a job"},
+		{"approve", "names=", 409, "changed nothing"},
+		{"approve", "name=orders", 409, "changed nothing"},
 	} {
 		if status, body := user.fetch(t, c.page, c.form, "Origin", user.origin); status != c.status || !strings.Contains(body, c.text) {
 			t.Errorf("%s %s: status %d, want %d and %q\n%.2000s", c.page, c.form, status, c.status, c.text, body)
@@ -124,7 +130,7 @@ func TestPeersSeeThePreviousRevisionUntilTheNextBatch(t *testing.T) {
 	_, body := login(t, d.Server).fetch(t, "shared-job?name=orders", "")
 	_, records, _ := strings.Cut(body, `id="public"`)
 	current, next, _ := strings.Cut(records, `id="next"`)
-	if !strings.Contains(current, "8xm5") || strings.Contains(current, "4xm5") || !strings.Contains(next, "4xm5") {
+	if !strings.Contains(current, "8 × m5") || strings.Contains(current, "4 × m5") || !strings.Contains(next, "4 × m5") {
 		t.Errorf("published: %s\nnext: %s", current, next)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"crypto/hkdf"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/binary"
 	"log/slog"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +19,7 @@ import (
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/base/listener"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/config"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -26,7 +27,6 @@ import (
 
 const (
 	loginCookie = "karasu-login"
-	loginLife   = 7 * 24 * time.Hour
 	// maxLoginForm bounds the body that is read before authentication.
 	maxLoginForm         = 16 << 10
 	maxSharedConnections = 512
@@ -43,6 +43,7 @@ type shared struct {
 	public *url.URL
 	// cookies encrypts tokens, so that a cookie is no credential for the API.
 	cookies cipher.AEAD
+	logins  logins
 }
 
 // visitor is who has logged in to a shared page.
@@ -66,6 +67,10 @@ func NewShared(home config.Home, c config.WebConfig, d Daemon, logger *slog.Logg
 	}
 	if s.cookies, err = cookieCipher(home); err != nil {
 		return nil, err
+	}
+	s.logins.file = filepath.Join(home.DataDir, "logins.json")
+	if err := statefile.ReadJSON(s.logins.file, &s.logins.open); err != nil {
+		logger.Warn("the logins cannot be read, so everyone must log in again", "error", err)
 	}
 	return &listener.HTTP{
 		Setting: "web.listen", Address: c.Listen, Serving: "serving the web page", Logger: logger,
@@ -103,13 +108,11 @@ func (s *shared) guard(w http.ResponseWriter, r *http.Request) {
 	case post && name == "login":
 		r.Body = http.MaxBytesReader(w, r.Body, maxLoginForm)
 		token, next := strings.TrimSpace(r.PostFormValue("token")), r.PostFormValue("next")
-		if s.authenticate(w, r, token, next) != nil {
-			s.setCookie(w, token, loginLife)
-			s.redirect(w, next)
+		if v := s.authenticate(w, r, token, next); v != nil {
+			s.logIn(w, r, token, v, next)
 		}
 	case post && name == "logout":
-		s.setCookie(w, "", -time.Second)
-		s.redirect(w, "")
+		s.logOut(w, r)
 	case name == "login", name == "" && !strings.HasSuffix(r.URL.Path, "/"): // relative links need the slash
 		s.redirect(w, "")
 	default:
@@ -153,12 +156,32 @@ func (s *shared) redirect(w http.ResponseWriter, to string) {
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// setCookie stores 8 bytes of expiry in Unix seconds and the token, encrypted.
-func (s *shared) setCookie(w http.ResponseWriter, token string, life time.Duration) {
-	plain := append(binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(life).Unix())), token...)
-	//nolint:gosec // the cipher draws its own nonce, and only a loopback URL may lack HTTPS
+// logIn gives a browser its token as an encrypted cookie.
+func (s *shared) logIn(w http.ResponseWriter, r *http.Request, token string, v *visitor, next string) {
+	cookie := base64.RawURLEncoding.EncodeToString(s.cookies.Seal(nil, nil, []byte(token), nil)) //nolint:gosec // the cipher draws its own nonce
+	if err := s.logins.begin(cookie, v.Token); err != nil {
+		reject(w, r, http.StatusInsufficientStorage, "The login failed", message(err))
+		return
+	}
+	s.setCookie(w, cookie, loginLife)
+	s.redirect(w, next)
+}
+
+func (s *shared) logOut(w http.ResponseWriter, r *http.Request) {
+	s.setCookie(w, "", -time.Second)
+	for _, c := range r.CookiesNamed(loginCookie) {
+		if err := s.logins.end(c.Value); err != nil {
+			reject(w, r, http.StatusInsufficientStorage, "The login has ended only until the daemon restarts", message(err))
+			return
+		}
+	}
+	s.redirect(w, "")
+}
+
+func (s *shared) setCookie(w http.ResponseWriter, value string, life time.Duration) {
+	//nolint:gosec // only a loopback URL may lack HTTPS
 	http.SetCookie(w, &http.Cookie{
-		Name: loginCookie, Value: base64.RawURLEncoding.EncodeToString(s.cookies.Seal(nil, nil, plain, nil)), MaxAge: int(life.Seconds()),
+		Name: loginCookie, Value: value, MaxAge: int(life.Seconds()),
 		Path: s.public.Path, HttpOnly: true, Secure: s.public.Scheme == "https", SameSite: http.SameSiteLaxMode,
 	})
 }
@@ -167,8 +190,8 @@ func (s *shared) setCookie(w http.ResponseWriter, token string, life time.Durati
 func (s *shared) token(r *http.Request) string {
 	for _, c := range r.CookiesNamed(loginCookie) {
 		sealed, _ := base64.RawURLEncoding.DecodeString(c.Value) // a partial result does not decrypt
-		if plain, err := s.cookies.Open(nil, nil, sealed, nil); err == nil && uint64(time.Now().Unix()) < binary.BigEndian.Uint64(plain) {
-			return string(plain[8:])
+		if plain, err := s.cookies.Open(nil, nil, sealed, nil); err == nil && s.logins.has(c.Value) {
+			return string(plain)
 		}
 	}
 	return ""

@@ -8,11 +8,13 @@ import (
 	"log/slog"
 	"net"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -69,7 +71,7 @@ func (d *daemon) share(t *testing.T, public, listen string) (stop func()) {
 	page, err := web.NewShared(d.home, config.WebConfig{Listen: listen, URL: public}, web.Daemon{Conn: d.conn}, slog.New(slog.DiscardHandler))
 	must(t, err)
 	must(t, page.Start(t.Context()))
-	stop = func() { must(t, page.Stop(context.Background())) }
+	stop = sync.OnceFunc(func() { must(t, page.Stop(context.Background())) })
 	t.Cleanup(stop)
 	return stop
 }
@@ -95,13 +97,19 @@ func TestSharedPageBehindNginx(t *testing.T) {
 	pinned := func() uint32 {
 		return call(t, d.tune.GetTuning, &karasuv1.GetTuningRequest{Job: "orders"}).GetTuning().GetPin().GetScaleOut()
 	}
+	// These forms would be valid for an administrator.
+	seen := func(page string) string {
+		_, body := login(t, d.Server).fetch(t, page, "")
+		return "seen=" + url.QueryEscape(regexp.MustCompile(`name="seen" value="(.*?)"`).FindStringSubmatch(body)[1])
+	}
+	pin, approve := "do=pin&nodes=3&type=m5.xlarge&"+seen("job?name=orders"), seen("approve?name=orders")
 	changesFail := func(status int) {
-		for form, page := range map[string]string{"do=pin&nodes=3": "job", "do=approve": "shared-job", "do=retract": "shared-job", "names=orders": "approve", "do=ignore&organisation=north": "ignore"} {
+		for form, page := range map[string]string{pin: "job", "do=confirm": "job", "do=retract": "shared-job", approve: "approve", "do=ignore&organisation=north": "ignore"} {
 			b.await("(await fetch(%q, {method: 'POST', body: new URLSearchParams(%q)})).status === %d", page, form+"&name=orders", status)
 		}
 	}
 	walk := func() {
-		for _, link := range []string{"Programs", "mpi/gromacs", "Training", "Network", "Sharing", "Audit log", "Sharing", "Review and approve", "Jobs", "orders"} {
+		for _, link := range []string{"Programs", "mpi/gromacs", "Training", "Network", "Sharing", "Audit log", "Jobs", "orders"} {
 			b.follow(link)
 			b.await("!$('#problem') && $('[action=logout]')")
 		}
@@ -127,6 +135,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		b.await("!$('[value=pin]').checkVisibility()")
 		changesFail(403)
 		b.follow("What peers see")
+		b.lacks("main", "Review and approve")
 		if b.see("#state", "awaiting approval"); pinned() != 0 {
 			t.Error("a reader pinned the job")
 		}
@@ -153,7 +162,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		if b.follow("Pin"); pinned() != 6 {
 			t.Error("the pin is not stored")
 		}
-		b.follow("What peers see", "Approve", "Retract")
+		b.follow("What peers see", "Review and approve", "Publish 1 job", "Retract")
 		b.see("#state", "retracted")
 		b.follow("Programs", "mpi/gromacs", "Ignore north", "Undo ignoring north")
 		b.see("#contributors", "north")
@@ -165,7 +174,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		d.share(t, other, upstream)
 		b.open(other + "shared-job?name=orders")
 		logIn("admin")
-		b.follow("Resume publishing")
+		b.follow("Review and resume", "Publish 1 job")
 		b.see("#state", "published")
 		b.open("http://" + upstream + "/jobs") // has the cookie, but another origin
 		changesFail(403)

@@ -1,14 +1,49 @@
 package web
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"net/url"
 	"slices"
 	"strings"
 
+	"connectrpc.com/connect"
+
+	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
+
+// States of a job that decide which action it is offered. All but the last are values of JobSharing.state.
+const (
+	stateRetracted  = "retracted"
+	stateUnapproved = "unapproved"
+	stateUnlabelled = "unlabelled"
+)
+
+// listSharing returns all jobs or a named one. A job without labels gets a state of its own, since no approval can publish it.
+func (s *site) listSharing(ctx context.Context, job string) (*karasuv1.ListJobSharingResponse, error) {
+	list, err := call(ctx, s.publication.ListJobSharing, &karasuv1.ListJobSharingRequest{Job: job})
+	isLabelled := func(name string) bool {
+		topic, err := model.ParseTopic(name)
+		return err == nil && topic.IsLabelled()
+	}
+	for _, j := range list.GetJobs() {
+		if j.GetState() != stateRetracted && !slices.ContainsFunc(j.GetTopics(), isLabelled) {
+			j.State, j.Reasons = stateUnlabelled, nil
+		}
+	}
+	return list, err
+}
+
+func (s *site) sharingOf(ctx context.Context, job string) (*karasuv1.JobSharing, error) {
+	if strings.TrimSpace(job) == "" {
+		return nil, invalid("name a job")
+	}
+	list, err := s.listSharing(ctx, job)
+	return cmp.Or(list.GetJobs()...), err
+}
+
+func sharedJobLink(job string) string { return "shared-job?name=" + url.QueryEscape(job) }
 
 // sharingView lists what is published about each job.
 type sharingView struct {
@@ -20,7 +55,7 @@ type sharingView struct {
 }
 
 func (s *site) sharing(ctx context.Context, r request) (*page, error) {
-	list, err := call(ctx, s.publication.ListJobSharing, &karasuv1.ListJobSharingRequest{})
+	list, err := s.listSharing(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -41,6 +76,9 @@ type sharedJobView struct {
 	Private *jobView
 	// Current is what peers can have now, and Next what is not yet published.
 	Current, Next []*karasuv1.PreviewedRecord
+	Posted        *form
+	// IsHeld is true while nothing can be published.
+	IsHeld bool
 }
 
 func (s *site) sharedJob(ctx context.Context, r request) (*page, error) {
@@ -48,14 +86,14 @@ func (s *site) sharedJob(ctx context.Context, r request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, err := call(ctx, s.publication.ListJobSharing, &karasuv1.ListJobSharingRequest{Job: r.Get("name")})
+	j, err := s.sharingOf(ctx, r.Get("name"))
 	if err != nil {
 		return nil, err
 	}
-	if len(list.GetJobs()) != 1 {
-		return nil, errors.New("the daemon did not return the job")
+	if j.GetState() == stateRetracted {
+		j.Records = nil // they are what resuming would publish
 	}
-	v := sharedJobView{JobSharing: list.GetJobs()[0], Private: &jobView{JobAnalysis: analysis.GetJob()}}
+	v := sharedJobView{JobSharing: j, Private: &jobView{JobAnalysis: analysis.GetJob()}, Posted: r.posted, IsHeld: r.status.GetSharingHeld()}
 	for _, record := range v.GetRecords() {
 		if record.GetShared() {
 			v.Current = append(v.Current, record)
@@ -83,60 +121,12 @@ func (s *site) storedRecord(ctx context.Context, id string) (*karasuv1.Previewed
 	}, err
 }
 
-func (s *site) updateSharing(ctx context.Context, form url.Values) (back string, err error) {
-	name := form.Get("name")
-	switch action := form.Get("do"); action {
-	case "approve":
-		_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: []string{name}})
-	case "retract", "resume":
-		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: name, Undo: action == "resume"})
-	default:
-		err = invalid("unknown action %.20q", action)
-	}
-	return "shared-job?name=" + url.QueryEscape(name), err
-}
-
-// approvalView is the preview of approving all pending jobs.
-type approvalView struct {
-	*karasuv1.PreviewApprovalResponse
-	paged[*karasuv1.PreviewedRecord]
-}
-
-// Names lists the jobs in one form field, because net/url limits the number of fields.
-func (v approvalView) Names() string {
-	var b strings.Builder
-	for _, name := range v.GetJobs() {
-		b.WriteString(url.QueryEscape(name) + " ")
-	}
-	return b.String()
-}
-
-// previewApproval is frozen, so that the user approves exactly the jobs that were shown.
-func (s *site) previewApproval(ctx context.Context, r request) (*page, error) {
-	res, err := call(ctx, s.approval.PreviewApproval, &karasuv1.PreviewApprovalRequest{})
-	if err != nil {
-		return nil, err
-	}
-	all := slices.Concat(res.GetPreview().GetRecords(), res.GetPreview().GetOtherRecords())
-	records, err := paginate(r.query, slices.DeleteFunc(all, (*karasuv1.PreviewedRecord).GetShared))
-	return &page{Title: "Approve jobs", template: "approve", view: approvalView{res, records}, Frozen: true}, err
-}
-
-func (s *site) approve(ctx context.Context, form url.Values) (back string, err error) {
-	jobs := strings.Fields(form.Get("names"))
-	for i := range jobs {
-		if jobs[i], err = url.QueryUnescape(jobs[i]); err != nil {
-			return "sharing", invalid("cannot read the job names: %w", err)
-		}
-	}
-	_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: jobs})
-	return "sharing", err
-}
-
 // auditView is a page of the audit log, newest first.
 type auditView struct {
 	*karasuv1.ListAuditResponse
 	paged[*karasuv1.AuditEntry]
+	// IsStored is true for the IDs of the records that can be opened. A later revision replaces a record.
+	IsStored map[string]bool
 }
 
 func (s *site) audit(ctx context.Context, r request) (*page, error) {
@@ -148,8 +138,15 @@ func (s *site) audit(ctx context.Context, r request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, entries := auditView{ListAuditResponse: log}, log.GetEntries()
+	v, entries := auditView{ListAuditResponse: log, IsStored: map[string]bool{}}, log.GetEntries()
 	v.Rows, v.Pager = newest(entries[:max(0, len(entries)-int(offset))], pageSize), r.pager(offset, log.GetTotal())
+	for _, entry := range v.Rows {
+		_, err := s.storedRecord(ctx, entry.GetId())
+		if err != nil && connect.CodeOf(err) != connect.CodeNotFound {
+			return nil, err
+		}
+		v.IsStored[entry.GetId()] = err == nil
+	}
 	return &page{Title: "Audit log", template: "audit", view: v}, nil
 }
 

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"unicode/utf8"
 
 	"connectrpc.com/connect"
 
+	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/client"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -41,6 +43,7 @@ type site struct {
 	evidence      karasuv1connect.EvidenceServiceClient
 	trials        karasuv1connect.TrialServiceClient
 	details       karasuv1connect.JobServiceClient
+	review        karasuv1connect.ReviewServiceClient
 }
 
 func newSite(daemons []Daemon, index int) *site {
@@ -58,6 +61,7 @@ func newSite(daemons []Daemon, index int) *site {
 		evidence:    client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
 		trials:      client.Service(d.Conn, karasuv1connect.NewTrialServiceClient),
 		details:     client.Service(d.Conn, karasuv1connect.NewJobServiceClient),
+		review:      client.Service(d.Conn, karasuv1connect.NewReviewServiceClient),
 	}
 	for i, other := range daemons {
 		s.organisations = append(s.organisations, choice{other.Name, fmt.Sprintf("../%d/", i), i == index})
@@ -70,20 +74,20 @@ func (s *site) routes() http.Handler {
 	mux.HandleFunc("GET /{$}", s.start)
 	mux.Handle("GET /jobs", s.show("jobs", s.jobs))
 	mux.Handle("GET /job", s.show("jobs", s.job))
-	mux.Handle("POST /job", s.change("jobs", s.updateTuning))
+	mux.Handle("POST /job", s.change("jobs", s.job, s.updateJob))
 	mux.Handle("GET /searches", s.show("jobs", s.searches))
 	mux.Handle("GET /search", s.show("jobs", s.search))
 	mux.Handle("GET /programs", s.show("programs", s.programs))
 	mux.Handle("GET /topic", s.show("programs", s.topic))
-	mux.Handle("POST /ignore", s.change("programs", s.updateIgnored))
+	mux.Handle("POST /ignore", s.change("programs", s.programs, s.updateIgnored))
 	mux.Handle("GET /training", s.show("training", s.trainingJobs))
 	mux.Handle("GET /training-job", s.show("training", s.trainingJob))
 	mux.Handle("GET /network", s.show("network", s.network))
 	mux.Handle("GET /sharing", s.show("sharing", s.sharing))
 	mux.Handle("GET /shared-job", s.show("sharing", s.sharedJob))
-	mux.Handle("POST /shared-job", s.change("sharing", s.updateSharing))
-	mux.Handle("GET /approve", s.show("sharing", s.previewApproval))
-	mux.Handle("POST /approve", s.change("sharing", s.approve))
+	mux.Handle("POST /shared-job", s.change("sharing", s.sharedJob, s.updateSharing))
+	mux.Handle("GET /approve", s.show("sharing", s.confirm))
+	mux.Handle("POST /approve", s.change("sharing", s.confirm, s.publish))
 	mux.Handle("GET /audit", s.show("sharing", s.audit))
 	mux.Handle("GET /record", s.show("sharing", s.record))
 	mux.Handle("GET /", s.show("jobs", func(context.Context, request) (*page, error) {
@@ -98,56 +102,57 @@ type request struct {
 	status *karasuv1.StatusResponse
 	// background is set when an open page updates itself. Slow sections load only then.
 	background bool
+	// posted is the form of an action. It is empty unless the request has sent one.
+	posted *form
 }
+
+// loader returns a page's content.
+type loader func(context.Context, request) (*page, error)
 
 // show serves a page that belongs to a section of the navigation.
-func (s *site) show(section string, load func(context.Context, request) (*page, error)) http.HandlerFunc {
+func (s *site) show(section string, load loader) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		var p *page
-		status, err := call(r.Context(), s.main.Status, &karasuv1.StatusRequest{})
+		req := request{query: query{r.URL.Query()}, background: r.Header.Get("Karasu-Refresh") != "", posted: &form{}}
 		if text, _ := url.QueryUnescape(r.URL.RawQuery); !utf8.ValidString(text) {
-			err = invalid("the address is not valid UTF-8")
-		}
-		if err == nil {
-			p, err = load(r.Context(), request{query{r.URL.Query()}, status, r.Header.Get("Karasu-Refresh") != ""})
-		}
-		if err != nil {
-			p = explain(err, "")
-		}
-		p.Section, p.Organisation, p.Organisations, p.Notice = section, status.GetOrganisation(), s.organisations, s.Notice
-		p.Held = status.GetSharingHeld() && section == "sharing"
-		p.RetractionsPending = status.GetUnconfirmedRetractions() > 0 && section == "sharing"
-		p.send(w, r)
-	}
-}
-
-// change serves a form. apply returns the page to go back to, also if it fails.
-func (s *site) change(section string, apply func(context.Context, url.Values) (string, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		back, err := section, r.ParseForm()
-		if err != nil {
-			err = invalid("cannot read the form: %w", err)
-		} else {
-			back, err = apply(r.Context(), r.PostForm)
-		}
-		if err != nil {
-			p := explain(err, back)
-			p.Section, p.Frozen = section, true
-			p.send(w, r)
+			s.respond(w, r, section, nil, explain(invalid("the address is not valid UTF-8"), ""))
 			return
 		}
-		redirect(w, back)
+		p := s.load(r.Context(), &req, load)
+		s.respond(w, r, section, req.status, p)
 	}
 }
 
-func redirect(w http.ResponseWriter, page string) {
-	w.Header().Set("Location", page) // relative; http.Redirect would resolve it without the site's prefix
-	w.WriteHeader(http.StatusSeeOther)
+// load adds the daemon's status to a request, and returns its page or that of an error.
+func (s *site) load(ctx context.Context, r *request, load loader) (p *page) {
+	var err error
+	if r.status, err = call(ctx, s.main.Status, &karasuv1.StatusRequest{}); err == nil {
+		p, err = load(ctx, *r)
+	}
+	if err != nil {
+		return explain(err, "")
+	}
+	return p
 }
+
+// respond sends a page in the site's frame. The status may be nil.
+func (s *site) respond(w http.ResponseWriter, r *http.Request, section string, status *karasuv1.StatusResponse, p *page) {
+	p.Section, p.Organisation, p.Organisations, p.Notice = section, status.GetOrganisation(), s.organisations, s.Notice
+	p.Held = status.GetSharingHeld() && section == "sharing"
+	p.RetractionsPending = status.GetUnconfirmedRetractions() > 0 && section == "sharing"
+	p.ReadOnly = len(status.GetScopes()) > 0 && !slices.Contains(status.GetScopes(), "admin")
+	p.send(w, r)
+}
+
+// storedOnlyKey marks a context whose API requests must not make the daemon ask its peers.
+type storedOnlyKey struct{}
 
 // call makes one API request.
 func call[In, Out any](ctx context.Context, method func(context.Context, *connect.Request[In]) (*connect.Response[Out], error), in *In) (*Out, error) {
-	res, err := method(ctx, connect.NewRequest(in))
+	req := connect.NewRequest(in)
+	if ctx.Value(storedOnlyKey{}) != nil {
+		req.Header().Set(api.StoredOnlyHeader, "1")
+	}
+	res, err := method(ctx, req)
 	if err != nil {
 		return nil, err
 	}

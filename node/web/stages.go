@@ -57,7 +57,7 @@ func (v stagesView) Chart() *chart.Chart {
 	for i, s := range stages {
 		bar := chart.Point{X: s.GetStartSeconds(), To: s.GetEndSeconds(), Y: -float64(i * min(len(stages), maxStageRows) / len(stages))}
 		bar.Tip = fmt.Sprintf("Stage %d\n%s\n%s to %s, shuffles %s", s.GetId(), report.CallSite(s.GetName(), 60),
-			report.Instant(bar.X), report.Instant(bar.To), report.Amount(s.GetBytes()))
+			readable(report.Instant(bar.X)), readable(report.Instant(bar.To)), report.Amount(s.GetBytes()))
 		if s.GetPersist() {
 			persisted = append(persisted, bar)
 		} else {
@@ -65,7 +65,7 @@ func (v stagesView) Chart() *chart.Chart {
 		}
 	}
 	for _, cut := range v.Advice.GetCuts() {
-		cuts = append(cuts, chart.Point{X: cut.GetSeconds(), Tip: "Checkpoint at " + report.Instant(cut.GetSeconds()) + "\nWrites " + report.Amount(cut.GetDurableBytes())})
+		cuts = append(cuts, chart.Point{X: cut.GetSeconds(), Tip: "Checkpoint at " + readable(report.Instant(cut.GetSeconds())) + "\nWrites " + report.Amount(cut.GetDurableBytes())})
 	}
 	c := &chart.Chart{Title: "Stage timeline", XLabel: "Time since the start", X: chart.Seconds, Y: chart.Row}
 	if v.Advice.GetBasis().GetSource() != "measured" {

@@ -2,8 +2,7 @@ package web
 
 import (
 	"context"
-
-	"connectrpc.com/connect"
+	"errors"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -13,9 +12,9 @@ type topicView struct {
 	*karasuv1.DescribeTopicResponse
 	Query   query
 	Ignored ignoredView
-	// Answer is nil until the form is sent; Problem says why it has none.
-	Answer  *newJobAnswer
-	Problem string
+	Form    *form
+	// Answer is nil until the form is sent without a problem.
+	Answer *newJobAnswer
 }
 
 func (s *site) topic(ctx context.Context, r request) (*page, error) {
@@ -23,19 +22,29 @@ func (s *site) topic(ctx context.Context, r request) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &topicView{DescribeTopicResponse: res, Query: r.query}
-	if v.Ignored, err = s.ignored(ctx, r.Get("name")); err != nil {
+	v := &topicView{DescribeTopicResponse: res, Query: r.query, Form: &form{values: r.Values}}
+	if v.Ignored, err = s.ignored(ctx, r.query); err != nil {
 		return nil, err
 	}
 	asked := r.Has("program")
 	if asked {
 		v.Answer, err = s.recommendNewJob(ctx, v)
 	}
-	if code := connect.CodeOf(err); code == connect.CodeInvalidArgument || code == connect.CodeFailedPrecondition {
-		v.Problem = message(err)
-	} else if err != nil {
+	err = v.Form.explain(err, map[string]string{"input": "input", "input size": "input", "target": "deadline", "scale-outs": "nodes"})
+	if err != nil && !errors.Is(err, errRejected) {
 		return nil, err
 	}
 	// An answer takes a search over all candidates, so it is not repeated in the background.
 	return &page{Title: r.Get("name"), template: "topic", view: v, Frozen: asked}, nil
+}
+
+// Question returns the fields of the form for a new job that were sent, so that another form can keep them.
+func (v *topicView) Question() map[string]string {
+	fields := map[string]string{}
+	for _, name := range []string{"program", "on", "input", "deadline", "nodes"} {
+		if v.Query.Has(name) {
+			fields[name] = v.Query.Get(name)
+		}
+	}
+	return fields
 }

@@ -19,7 +19,7 @@ func (v *topicView) Chart(p *karasuv1.PooledProgram) *chart.Chart {
 	c := &chart.Chart{Title: "Relative runtime of " + p.GetName(), XLabel: "Total vCPUs", X: chart.Count, Y: chart.Number, Log: true}
 	var pooled, band []chart.Point
 	for _, at := range p.GetCurve() {
-		tip := fmt.Sprintf("Pooled model\n%dx%s: %.3g (80%%: %.3g to %.3g)", at.GetNodes(), report.TableName(p.GetMachineType()), at.GetRelativeRuntime(), at.GetLow(), at.GetHigh())
+		tip := fmt.Sprintf("Pooled model\n%s: %.3g (80%%: %.3g to %.3g)", sizeOf(report.TableName(p.GetMachineType()), at.GetNodes()), at.GetRelativeRuntime(), at.GetLow(), at.GetHigh())
 		pooled = append(pooled, chart.Point{X: at.GetVcpus(), Y: at.GetRelativeRuntime(), Tip: tip})
 		band = append(band, chart.Point{X: at.GetVcpus(), Y: at.GetLow(), To: at.GetHigh()})
 	}
@@ -61,9 +61,9 @@ func alignedPoints(curve *karasuv1.TopicCurve, title string, pooled []chart.Poin
 	for _, p := range curve.GetPoints() {
 		value := report.Percent(p.GetRelativeRuntime()) + " of the runtime on its smallest size"
 		if p.GetRuntimeSeconds() > 0 {
-			value = report.Seconds(p.GetRuntimeSeconds())
+			value = duration(p.GetRuntimeSeconds())
 		}
-		tip := fmt.Sprintf("%s\n%dx%s: %s", title, p.GetNodes(), report.TableName(curve.GetMachineType()), value)
+		tip := fmt.Sprintf("%s\n%s: %s", title, sizeOf(report.TableName(curve.GetMachineType()), p.GetNodes()), value)
 		if curve.GetInputBytes() > 0 {
 			tip += "\n" + report.Size(curve.GetInputBytes()) + " input"
 		}

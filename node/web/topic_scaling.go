@@ -55,5 +55,5 @@ func ownSpeedUps(curve *karasuv1.TopicCurve, pooled []chart.Point) (points []cha
 }
 
 func speedUpTip(title string, nodes uint32, machineType string, speedUp, growth float64) string {
-	return fmt.Sprintf("%s\n%dx%s: speed-up %.2f, efficiency %s", title, nodes, report.TableName(machineType), speedUp, report.Percent(speedUp/growth))
+	return fmt.Sprintf("%s\n%s: speed-up %.2f, efficiency %s", title, sizeOf(report.TableName(machineType), nodes), speedUp, report.Percent(speedUp/growth))
 }

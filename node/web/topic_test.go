@@ -23,7 +23,7 @@ func (d *daemon) testTopic(t *testing.T, b *browser, peer *daemon) {
 
 	b.fill("input", "a lot")
 	b.follow("Recommend")
-	b.see("#new-job [role=alert]", "such as 200GB")
+	b.see("#new-job [role=alert]", "such as 200 GB")
 	b.fill("input", "100GB")
 	b.fill("deadline", "30m")
 	b.follow("Recommend")
@@ -100,7 +100,7 @@ func TestTopicFormsRejectWhatTheyDoNotOffer(t *testing.T) {
 func TestTheFormSizesSparkInExecutorsOnPremises(t *testing.T) {
 	d := newDaemon(t, "acme")
 	d.join(t, member{name: "north", topic: "on-premises/spark/kmeans", nodes: allNodes[:6]})
-	if _, body := login(t, d.Server).fetch(t, "topic?name=kmeans&program=spark/kmeans&on=on-premises&input=80GB", ""); !strings.Contains(body, "xexec-4c-") {
+	if _, body := login(t, d.Server).fetch(t, "topic?name=kmeans&program=spark/kmeans&on=on-premises&input=80GB", ""); !strings.Contains(body, "executors (4 cores, ") {
 		t.Error(body)
 	}
 }

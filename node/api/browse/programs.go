@@ -116,7 +116,7 @@ func (t Topics) ListPrograms(ctx context.Context, req *connect.Request[karasuv1.
 	filter, self := strings.Join(words, "-"), t.Signer.Writer().Organisation
 	out, organisations := &karasuv1.ListProgramsResponse{}, make(map[peer.ID]bool)
 	for _, p := range t.groupByProgram(t.evidence(nil)) {
-		if !t.matchesFilter(p, filter) {
+		if !t.matchesFilter(p, filter) && !t.matchesFilter(p, strings.ReplaceAll(filter, "_", "-")) {
 			continue
 		}
 		maps.Copy(organisations, p.organisations)

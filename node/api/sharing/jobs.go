@@ -34,7 +34,12 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	if name != "" && selected == nil {
 		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown job %q; karasu jobs lists the jobs", model.Clip(name)))
 	}
-	source, err := s.source(ctx, name)
+	// The records of a named job are those that the next step would publish: resuming it, or else approving it.
+	resumed, approved := "", []string{name}
+	if selected.GetState() == stateRetracted {
+		resumed, approved = name, nil
+	}
+	source, err := s.sourceResuming(ctx, resumed, approved)
 	if err != nil {
 		return nil, err
 	}
@@ -44,19 +49,22 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	}
 	for _, r := range preview.Records {
 		job := r.Draft.Job()
-		if j := jobs[job]; j != nil && (r.Shared || r.Replaces != nil) {
+		if j := jobs[job]; j != nil && job != resumed && (r.Shared || r.Replaces != nil) {
 			j.State = statePublished
 		} else if j.GetState() == stateWithheld && !s.unnamed {
 			j.State = stateQueued
 		}
 		ofTopic := job == "" && slices.Contains(selected.GetTopics(), r.Draft.Topic.String())
-		if selected != nil && selected.GetState() != stateRetracted && (job == name || ofTopic) {
+		if selected != nil && (job == name || ofTopic) {
 			p, err := decodePreviewed(r)
 			if err != nil {
 				return nil, err
 			}
 			selected.Records = append(selected.Records, p)
 		}
+	}
+	if resumed != "" {
+		preview.Withheld, source.withheld = nil, []share.Withheld{{Workload: model.Workload{Job: resumed}, Reason: reasonRetracted}}
 	}
 	hasOwnState := func(w share.Withheld) bool {
 		return w.Reason != reasonRecovered && w.Reason != reasonUnlabelled(w.Workload.Job) && w.Reason != reasonOpenStudy

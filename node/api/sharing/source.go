@@ -53,6 +53,11 @@ type runSource struct {
 // source omits retracted, ignored and unapproved jobs, doubtful runs, and then what exceeds a user's allowance.
 // A preview may treat further jobs as approved.
 func (s *Service) source(ctx context.Context, approved ...string) (*runSource, error) {
+	return s.sourceResuming(ctx, "", approved)
+}
+
+// sourceResuming is [Service.source] for a preview that also treats a job as no longer retracted; "" is none.
+func (s *Service) sourceResuming(ctx context.Context, resumed string, approved []string) (*runSource, error) {
 	all, err := s.private.Workloads(ctx)
 	if err != nil {
 		return nil, err
@@ -93,7 +98,7 @@ func (s *Service) source(ctx context.Context, approved ...string) (*runSource, e
 			return nil, err
 		}
 		switch {
-		case s.retracted.job(w.Job):
+		case s.retracted.job(w.Job) && w.Job != resumed:
 			out.withhold(w, reasonRetracted)
 		case !w.Topic().IsLabelled():
 			out.withhold(w, reasonUnlabelled(w.Job))

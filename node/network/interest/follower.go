@@ -77,8 +77,20 @@ func Files(dataDir string) []string {
 	return []string{filepath.Join(dataDir, lastExchangeFile), filepath.Join(dataDir, askedFile)}
 }
 
+type withoutAskingKey struct{}
+
+// WithoutAsking returns a context in which [Follower.Join] and [Follower.FetchPrograms] do nothing.
+func WithoutAsking(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutAskingKey{}, true)
+}
+
+func mayAsk(ctx context.Context) bool { return ctx.Value(withoutAskingKey{}) == nil }
+
 // Join makes the node interested in a topic and asks peers for what they have.
 func (f *Follower) Join(ctx context.Context, t model.Topic) {
+	if !mayAsk(ctx) {
+		return
+	}
 	allowed, err := f.MayJoin(ctx, t)
 	if allowed {
 		err = f.joinForGossip(t)
@@ -131,7 +143,7 @@ func (f *Follower) FetchProgram(ctx context.Context, t model.Topic) {
 
 // FetchPrograms waits briefly for some programs in a member that keeps only those that it uses. Any other has them.
 func (f *Follower) FetchPrograms(ctx context.Context, programs ...labels.Label) {
-	if !f.KeepsUsedOnly {
+	if !f.KeepsUsedOnly || !mayAsk(ctx) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinWait)

@@ -1,5 +1,5 @@
-// The theme switch, copy buttons and chart tooltips. Listeners are on the document, so they
-// also cover content that a live update adds.
+// The theme switch, copy buttons, chart tooltips and the guard against double clicks. Listeners
+// are on the document, so they also cover content that a live update adds.
 
 const root = document.documentElement;
 const tip = /** @type {HTMLElement} */ (document.getElementById("tip"));
@@ -93,7 +93,20 @@ function selectByKey(event) {
   select(all[Math.max(0, Math.min(next, all.length - 1))]);
 }
 
+/**
+ * A page can arrive between the two halves of a double click, with another action under the pointer.
+ * Not every browser counts clicks across pages, so an action also ignores one that comes too early.
+ * @param {MouseEvent} event Its detail is the number of clicks, and 0 for a key.
+ */
+function ignoreSecondClick(event) {
+  const doubleClickMs = 500;
+  const isSecond = event.detail > 1 || (event.detail === 1 && performance.now() < doubleClickMs);
+  if (isSecond && closest(event, "form[method=post] button, .changes-state")) event.preventDefault();
+}
+
 applyTheme();
+/** @type {HTMLElement | null} */ (document.querySelector("[aria-invalid]"))?.focus();
+document.addEventListener("click", ignoreSecondClick);
 document.addEventListener("pointermove", selectNearest);
 document.addEventListener("keydown", selectByKey);
 document.addEventListener("click", (event) => {
@@ -102,5 +115,7 @@ document.addEventListener("click", (event) => {
   if (closest(event, "#theme")) switchTheme();
   selectNearest(event);
 });
+// A page from the browser's cache has later text in its fields, and may have outlived its login.
+addEventListener("pageshow", (event) => event.persisted && location.reload());
 addEventListener("resize", () => select());
 addEventListener("hashchange", () => select());

@@ -7,7 +7,7 @@ const idleFactor = 10;
 
 const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 const offline = /** @type {HTMLElement} */ (document.getElementById("offline"));
-const unreachable = document.body.dataset.access
+const unreachable = "shared" in document.body.dataset
   ? "Karasu cannot be reached. This page will keep trying."
   : "The web interface has stopped. Run karasu ui and open its new link.";
 let etag = "";
@@ -63,8 +63,17 @@ function patchChildren(parent, next) {
 
 /** @returns {Promise<string>} Why the page is out of date; empty if it is not. */
 async function refresh() {
-  const response = await fetch(location.href, { headers: { "Karasu-Refresh": "1", "If-None-Match": etag } });
-  if (response.status === 304) return "";
+  // A frozen page only checks that its login still holds.
+  const isFrozen = "frozen" in document.body.dataset;
+  const response = await (isFrozen
+    ? fetch("./", { redirect: "manual" })
+    : fetch(location.href, { headers: { "Karasu-Refresh": "1", "If-None-Match": etag } }));
+  if (response.status === 401 || response.status === 403) {
+    main.replaceChildren();
+    location.reload();
+    return "";
+  }
+  if (isFrozen || response.status === 304) return "";
   const page = new DOMParser().parseFromString(await response.text(), "text/html");
   const next = page.querySelector("main");
   if (!next) return page.body.textContent ?? response.statusText;

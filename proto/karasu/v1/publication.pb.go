@@ -221,7 +221,7 @@ type JobSharing struct {
 	Topics []string `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
 	// Why some or all of the job is withheld.
 	Reasons []string `protobuf:"bytes,4,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// The job's records and the models of its topics. If it is unapproved, what approval would publish.
+	// The job's records and the models of its topics. If it is unapproved or retracted, what approving or resuming would publish.
 	Records       []*PreviewedRecord `protobuf:"bytes,5,rep,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -116,13 +116,25 @@ func (u Unit) label(v, step float64) string {
 		}
 		return time.Unix(int64(v), 0).UTC().Format(layout)
 	case u == Seconds:
-		return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(time.Duration(math.Round(v * 1e9)).String())
+		return secondsLabel(v)
 	case u == Dollars && decimals > 0:
 		return "$" + fixed(v, max(2, decimals))
 	case u == Dollars:
 		return "$" + fixed(v, 0)
 	}
 	return fixed(v, decimals)
+}
+
+// secondsLabel uses one unit, the largest of which the value is a multiple of a quarter, so that labels stay short.
+func secondsLabel(v float64) string {
+	amount, unit := v, "s"
+	switch {
+	case v >= hour && math.Mod(v, hour/4) == 0:
+		amount, unit = v/hour, "h"
+	case v >= minute && math.Mod(v, minute/4) == 0:
+		amount, unit = v/minute, "min"
+	}
+	return humanize.Ftoa(amount) + " " + unit
 }
 
 func fixed(v float64, decimals int) string {

@@ -13,9 +13,9 @@ func TestTicks(t *testing.T) {
 		high float64
 		want string
 	}{
-		{Seconds, 2.2, "0s 500ms 1s 1.5s 2s"},
-		{Seconds, 100, "0s 30s 1m 1m30s"},
-		{Seconds, 7300, "0s 30m 1h 1h30m 2h"},
+		{Seconds, 2.2, "0 s 0.5 s 1 s 1.5 s 2 s"},
+		{Seconds, 100, "0 s 30 s 1 min 1.5 min"},
+		{Seconds, 7300, "0 s 30 min 1 h 1.5 h 2 h"},
 		{Dollars, 0.0035, "$0.000 $0.001 $0.002 $0.003"},
 		{Dollars, 1.6, "$0.00 $0.50 $1.00 $1.50"},
 		{Dollars, 3500, "$0 $1,000 $2,000 $3,000"},
@@ -42,8 +42,8 @@ func TestLogTicks(t *testing.T) {
 		{Count, 3, 40, "4 8 16 32"},
 		{Count, 0.9, 5000, "1 4 16 64 256 1,024 4,096"},
 		{Number, 0.04, 1.1, "0.05 0.1 0.2 0.5 1"},
-		{Seconds, 50, 4000, "1m 2m 5m 10m 30m 1h"},
-		{Seconds, 850, 1000, "14m30s 15m 15m30s 16m 16m30s"},
+		{Seconds, 50, 4000, "1 min 2 min 5 min 10 min 30 min 1 h"},
+		{Seconds, 850, 1000, "14.5 min 15 min 15.5 min 16 min 16.5 min"},
 	} {
 		var labels []string
 		for _, tick := range c.unit.logTicks(c.low, c.high) {
