@@ -106,6 +106,7 @@ var againExamples = map[string]func(*career){
 			c.t.Errorf("the versions %v have become %v", versions, shown)
 		}
 		c.line("search stop --job md")
+		c.line("jobs confirm md")
 		c.answers(1)
 	},
 	"a sweep is appended in parts": func(c *career) {

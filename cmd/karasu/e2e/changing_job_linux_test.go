@@ -216,6 +216,9 @@ func (j *changingJob) answer() (size int, seconds float64) {
 		}
 	}
 	j.query(&advice, strings.Fields("recommend --job "+j.name+" --machine-types "+j.machineType+" "+j.goal())...)
+	if len(advice.Predictions) == 0 {
+		j.t.Fatal("no size is recommended")
+	}
 	return advice.Predictions[0].Configuration.Size, advice.Predictions[0].Seconds
 }
 
