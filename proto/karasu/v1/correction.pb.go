@@ -156,8 +156,8 @@ type ReplaceRunsResponse struct {
 	Imported uint32                 `protobuf:"varint,2,opt,name=imported,proto3" json:"imported,omitempty"`
 	// New versions that were already stored beside the old ones.
 	Unchanged uint32 `protobuf:"varint,3,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
-	// The runs that have a stored log, which a new version could not bring back. Their
-	// replacements were not applied.
+	// The runs whose replacements were not applied. They have a stored log, which a new version could not
+	// bring back. With keeps_old, they may also be the same rows after a change of their job.
 	KeptIds       []string `protobuf:"bytes,4,rep,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -44,8 +44,11 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict, ke
 		r.Unchanged += res.Msg.GetUnchanged()
 		isKept := func(id string) bool { return slices.Contains(res.Msg.GetKeptIds(), id) }
 		for i, sent := range request.GetReplacements() {
+			wasKept, mayHaveLog := slices.ContainsFunc(sent.GetIds(), isKept), conflicts[i].Stored[0].Origin != ""
 			switch {
-			case slices.ContainsFunc(sent.GetIds(), isKept):
+			case wasKept && keepsOld && !mayHaveLog: // the runs are these rows, after a change of their job
+				r.Unchanged += uint32(len(sent.GetRuns()))
+			case wasKept:
 				r.addConflict(conflicts[i], keptLog)
 			case keepsOld && conflicts[i].Evidence == conflict.Resized:
 				r.addConflict(conflicts[i], keptResized)
