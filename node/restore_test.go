@@ -90,6 +90,7 @@ func TestBackupRestored(t *testing.T) {
 	more := pagerankRuns()
 	for i := range more {
 		more[i].Configuration.ScaleOut += 10
+		more[i].RuntimeSeconds = 20
 	}
 	if _, _, err := app.Importer().ImportRuns(t.Context(), more); err != nil {
 		t.Fatal(err)
@@ -132,6 +133,7 @@ func TestBackupRestored(t *testing.T) {
 	other := pagerankRuns()
 	for i := range other {
 		other[i].Configuration.ScaleOut += 20
+		other[i].RuntimeSeconds = 20
 	}
 	if _, _, err := again.Importer().ImportRuns(t.Context(), other); err != nil {
 		t.Fatal(err)

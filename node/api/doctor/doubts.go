@@ -28,7 +28,7 @@ func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 		c.warn("doubts", "confirm runs that are right with: karasu jobs confirm --job NAME",
 			"jobs have doubtful runs: %s", some(slices.Compact(unconfirmed)))
 	}
-	const review = "review them with: karasu share approve"
+	const review = "karasu jobs confirm --job NAME lets right runs decide the job's size; to publish them, review them with: karasu share approve"
 	if len(held) > 0 {
 		c.warn("doubts", review, "jobs with doubtful runs are held: %s", some(slices.Compact(held)))
 	}

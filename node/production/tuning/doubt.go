@@ -179,7 +179,7 @@ func (s *Service) withholdRecommendation(ctx context.Context, question *karasuv1
 	answer.Predictions = nil
 	if kept != nil {
 		size := &karasuv1.Configuration{MachineType: kept.GetMachineType(), ScaleOut: kept.GetScaleOut()}
-		answer.Predictions = []*karasuv1.Prediction{s.forecastOn(ctx, asked, size)}
+		answer.Predictions = []*karasuv1.Prediction{{Configuration: size}} // a forecast would rest on the doubted runs
 	}
 	if answer.GetScaling() != nil {
 		answer.Scaling.ChosenNodes = 0

@@ -255,7 +255,8 @@ func (o outlook) overrides(asked *karasuv1.SearchSettings, answer *karasuv1.Reco
 // leadWith makes a size the first prediction, so that clients of earlier releases get it too.
 func (l *ledger) leadWith(ctx context.Context, size *karasuv1.Configuration, asked *karasuv1.SearchSettings, answer *karasuv1.RecommendResponse) {
 	const maxPredictions = 5
-	first := l.forecastOn(ctx, asked, size)
+	compared, _ := l.advisor.Recommend(ctx, asked, size) // a script needs the size even without its forecast
+	first := cmp.Or(compared.GetCurrent(), &karasuv1.Prediction{Configuration: size})
 	others := slices.DeleteFunc(answer.GetPredictions(), func(p *karasuv1.Prediction) bool { return proto.Equal(p.GetConfiguration(), size) })
 	answer.Predictions = append([]*karasuv1.Prediction{first}, others[:min(len(others), maxPredictions-1)]...)
 	hasCompleted := slices.ContainsFunc(l.runs, func(r model.Run) bool { return r.Outcome == model.OK && r.Configuration == jobs.Configuration(size) })
@@ -263,12 +264,6 @@ func (l *ledger) leadWith(ctx context.Context, size *karasuv1.Configuration, ask
 		answer.Tried = append(answer.Tried, size)
 	}
 	forgetFirstPrediction(answer)
-}
-
-// forecastOn returns the prediction of a size. A script needs the size even without its forecast.
-func (s *Service) forecastOn(ctx context.Context, asked *karasuv1.SearchSettings, size *karasuv1.Configuration) *karasuv1.Prediction {
-	compared, _ := s.advisor.Recommend(ctx, asked, size)
-	return cmp.Or(compared.GetCurrent(), &karasuv1.Prediction{Configuration: size})
 }
 
 // forgetFirstPrediction removes what an answer says about the size that has led it so far.

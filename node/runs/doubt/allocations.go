@@ -95,8 +95,8 @@ func findUncountedGPUs(runs []model.Run) string {
 	}
 	for i := range runs {
 		r := &runs[i]
-		// Karasu has seen the GPUs of a run that it has started, or whose source names their model.
-		hasKnownGPUs := r.Allocation.ListsGPUs || r.Origin != "" || r.Trial || r.GPUModel != ""
+		// Karasu has seen the GPUs of a run that it has started.
+		hasKnownGPUs := r.Allocation.ListsGPUs || r.Origin != "" || r.Trial
 		if r.Outcome == model.OK && !hasKnownGPUs && hasParts[r.Configuration.MachineType] {
 			return fmt.Sprintf("some count GPUs, but those on %s count whole nodes, of whose GPUs they may have had only some; import their dump again, with AllocTRES",
 				r.Configuration)

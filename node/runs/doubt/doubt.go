@@ -19,6 +19,8 @@ const (
 	Flat Kind = "flat"
 	// Rising curves have a size that is several times as slow as a smaller one.
 	Rising Kind = "rising"
+	// SlowTrial searches have a trial that is implausibly slow beside the others.
+	SlowTrial Kind = "slow-trial"
 	// Superlinear curves fall far faster than their size grows, and no memory cliff explains that.
 	Superlinear Kind = "superlinear"
 	// Jump curves lose efficiency, and then have a size that is far faster than the two before it suggest.
@@ -48,6 +50,8 @@ func (k Kind) Causes() string {
 	case Rising:
 		return "the program failed early on the smaller size without an exit code, as after running out of memory in a pipe; it did less work there; " +
 			"or the larger size is far too large"
+	case SlowTrial:
+		return "the program failed early on the fast sizes without an exit code; or the slow trial hung"
 	case Superlinear, Jump:
 		return "the program failed early on the larger size without an exit code, as with a fixed decomposition; it resumed a checkpoint; or it did less work"
 	case OneSize:

@@ -36,29 +36,6 @@ func (c curve) rising() (_ Doubt, doubtful bool) {
 		}
 	}
 	slowdown := c.speedUp(slow, fast)
-	return Doubt{Kind: Rising, Finding: describeRise(c[fast].Configuration, c[slow].Configuration, slowdown)}, slowdown >= minSlowdown
-}
-
-// OfSlowTrial judges a trial that does not count, because it was implausibly slow beside the runs that do. If those are
-// all on smaller sizes, it may instead be the only one that did the job's work: a crash confirms itself when it is repeated.
-func OfSlowTrial(slow *model.Run, counted []model.Run) []Doubt {
-	var smaller *model.Run
-	for i, r := range counted {
-		switch {
-		case r.Outcome != model.OK || r.Configuration.MachineType != slow.Configuration.MachineType:
-		case r.Configuration.ScaleOut >= slow.Configuration.ScaleOut:
-			return nil
-		default:
-			smaller = &counted[i]
-		}
-	}
-	if smaller == nil {
-		return nil
-	}
-	finding := describeRise(smaller.Configuration, slow.Configuration, slow.RuntimeSeconds/smaller.RuntimeSeconds)
-	return []Doubt{{Kind: Rising, Finding: finding, Provisional: true}}
-}
-
-func describeRise(smaller, larger model.Configuration, slowdown float64) string {
-	return fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", larger, slowdown, smaller)
+	finding := fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", c[slow].Configuration, slowdown, c[fast].Configuration)
+	return Doubt{Kind: Rising, Finding: finding}, slowdown >= minSlowdown
 }

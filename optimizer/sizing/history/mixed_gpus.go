@@ -10,7 +10,7 @@ import (
 )
 
 // MixedGPUsRemedy has sentences on how to correct the runs that [FindMixedGPUs] describes.
-const MixedGPUsRemedy = "To keep the models apart, import all of the job's runs again from one table, with --replace, and without --size if it has no machine type. If it has labels and a machine type, state them again. " +
+const MixedGPUsRemedy = "To keep the models apart, import the job's runs again. A table that is no dump of sacct must have all of them, and needs --replace. " +
 	"A partition in the catalog first needs a machine type for each model, which karasu catalog slurm adds. " +
 	"Remove a run on several models at once with karasu runs delete --id ID."
 

@@ -72,7 +72,7 @@ func (d dumpShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
 		if len(jobs) < len(d) {
 			how = "export only those with sacct --name, and import them"
 		}
-		a.Note("%sthe names %s and %s differ only in their size, and are separate jobs; if they are one study, %s with --job %s",
+		a.Note("%sthe names %s and %s differ only in their size, and are separate jobs; if they are one study, delete these jobs, and %s with --job %s",
 			prefix, report.Clean(jobs[0]), report.Clean(jobs[1]), how, report.Clean(terminal.ShellWord(name)))
 		return
 	}

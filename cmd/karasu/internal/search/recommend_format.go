@@ -189,13 +189,15 @@ func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched, machines *cata
 	}
 }
 
-// recentRuns returns a job's latest runs, from the oldest.
+// recentRuns returns those of a job's latest runs that count, from the oldest.
 func recentRuns(a *cmdutil.App, job string) (runs []model.Run, _ error) {
 	const maxRuns = 200
 	page, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
 	for _, m := range page.GetRuns() {
-		run, _ := wire.ToRun(m) // the daemon has validated it
-		runs = append(runs, run)
+		if m.GetIgnored() == "" {
+			run, _ := wire.ToRun(m) // the daemon has validated it
+			runs = append(runs, run)
+		}
 	}
 	return runs, err
 }

@@ -38,13 +38,38 @@ func (r *Runner) controlSize() *karasuv1.Configuration {
 	return wire.FromConfiguration(size)
 }
 
-// awaitsOwnSize reports whether a search would end in doubt, although a run on its baseline could show that the job merely does not scale.
+// awaitsOwnSize reports whether a search is about to end without a run on its baseline, although its trials are no
+// faster on larger sizes. Only that run shows whether they have all crashed, or the job merely does not scale.
 func (r *Runner) awaitsOwnSize() bool {
-	mayBeExempt := func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" && len(d.GetExemptSizes()) > 0 }
 	next := r.state.GetNext()
 	isLastChance := next.GetStop() || proto.Equal(next.GetPrediction().GetConfiguration(), r.Baseline) // the daemon has taken up the control
-	wouldEndInDoubt := r.state.GetInDoubt() && isLastChance && slices.ContainsFunc(r.state.GetDoubts(), mayBeExempt)
-	return wouldEndInDoubt && !r.isStudy() && r.isUntried(configuration(r.Baseline))
+	if !isLastChance || r.isStudy() || !r.isUntried(configuration(r.Baseline)) {
+		return false
+	}
+	mayBeExempt := func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" && len(d.GetExemptSizes()) > 0 }
+	if r.state.GetInDoubt() {
+		return slices.ContainsFunc(r.state.GetDoubts(), mayBeExempt)
+	}
+	return r.isLevelBelow(configuration(r.Baseline))
+}
+
+// isLevelBelow reports whether the search has completed on several sizes, all below one, and equally fast. They may be too
+// close together for the doubt of a flat curve.
+func (r *Runner) isLevelBelow(own model.Configuration) bool {
+	const noise = 1.05
+	sizes, fastest, slowest := map[int]bool{}, math.Inf(1), 0.0
+	for _, step := range r.state.GetSteps() {
+		run := step.GetRun()
+		if run.GetOutcome() != karasuv1.Outcome_OUTCOME_OK {
+			continue
+		}
+		c := configuration(run.GetConfiguration())
+		if c.MachineType != own.MachineType || c.ScaleOut >= own.ScaleOut {
+			return false
+		}
+		sizes[c.ScaleOut], fastest, slowest = true, min(fastest, run.GetRuntimeSeconds()), max(slowest, run.GetRuntimeSeconds())
+	}
+	return len(sizes) > 1 && slowest <= noise*fastest
 }
 
 // failuresWithoutSuccess returns the failed trials of a job that has never completed, smallest first.
