@@ -108,6 +108,10 @@ func mergedDoubts(stored, row model.Run, replace bool) (doubts model.Doubts) {
 			if confirms {
 				continue
 			}
+		case model.DoubtUncountedGPUs: // the job's allocations now show whether its units differ
+			if replace || row.Allocation.ListsGPUs {
+				continue
+			}
 		case model.DoubtReplaced, model.DoubtEarlierVersion, model.DoubtJoinedVersions: // no row knows what was decided about its run
 		default:
 			if replace {
