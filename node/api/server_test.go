@@ -35,11 +35,11 @@ func (fakeNode) Status(context.Context) (*karasuv1.StatusResponse, error) {
 	return &karasuv1.StatusResponse{Version: "here"}, nil
 }
 
-func (fakeNode) ImportRuns(ctx context.Context, runs []model.Run) (int, int, error) {
-	if len(runs) > private.MaxBatch { // the store refuses those before it needs a database
-		return new(private.DB).AddRuns(ctx, runs)
+func (fakeNode) Import(ctx context.Context, in private.Import) (private.Imported, error) {
+	if len(in.Runs) > private.MaxBatch { // the store refuses those before it needs a database
+		return new(private.DB).Import(ctx, in)
 	}
-	return 0, 0, &model.FieldError{Field: "runtime", Problem: "is odd"}
+	return private.Imported{}, &model.FieldError{Field: "runtime", Problem: "is odd"}
 }
 
 const token = "0123456789abcdef0123456789abcdef"
