@@ -95,8 +95,7 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 		return listed.GPUModel
 	}
 	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main), doubt.OfAllocations(runs, listedModel), doubt.OfRepeats(main))
-	named := doubt.NamedGPUsOf(main)
-	if !hasSeveralScaleOuts(main) && !c.hasSeveralGPUModels(main, named) {
+	if hasSeveralSizes := slices.ContainsFunc(main, func(r model.Run) bool { return r.Configuration != main[0].Configuration }); !hasSeveralSizes {
 		return v
 	}
 	measured := share.GroupRuns(main)[0].Measure(c.lookup)
@@ -106,7 +105,7 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat && !doubt.AreTooShort(main) { // a flat curve includes a rise
 		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
 	}
-	v.Doubts = append(v.Doubts, doubt.OfGPUs(named.Complete(measured.FittedPoints))...)
+	v.Doubts = append(v.Doubts, doubt.OfGPUs(doubt.NamedGPUsOf(main).Complete(measured.FittedPoints))...)
 	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)
 	if len(main) == len(runs) {
 		v.Curve = &measured.Curve
@@ -116,16 +115,6 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 
 func hasSeveralScaleOuts(runs []model.Run) bool {
 	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
-}
-
-func (c Checker) hasSeveralGPUModels(runs []model.Run, named doubt.NamedGPUs) bool {
-	models := map[string]bool{}
-	for machineType := range named {
-		listed, _, _ := c.lookup(runs[0].Workload.Infrastructure, machineType)
-		models[named.ModelOf(machineType, listed)] = true
-	}
-	delete(models, "")
-	return len(models) > 1
 }
 
 // judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.

@@ -41,6 +41,11 @@ const (
 	Usage Kind = "usage"
 )
 
+// SuspectsEarlyCrash reports whether a kind of doubt can come from sizes on which the job has ended early.
+func (k Kind) SuspectsEarlyCrash() bool {
+	return k == Flat || k == Rising || k == SlowTrial || k == Superlinear || k == Jump
+}
+
 // Causes lists the usual mistakes behind a kind of doubt. It is "" if the finding says it all.
 func (k Kind) Causes() string {
 	switch k {

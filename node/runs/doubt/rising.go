@@ -2,12 +2,16 @@ package doubt
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/karasu-project/karasu/model"
 )
 
 // minSlowdown is how many times as long as a smaller size a larger one must take. Communication rarely costs that much.
 const minSlowdown = 3
+
+// minSlowdownAcrossTypes also allows for slower processors and disks.
+const minSlowdownAcrossTypes = 10
 
 // OfSlowdown doubts a curve on which a size is several times as slow as a smaller one, as it is if the job crashes on
 // that one without an exit code. A quarter of the machine types suffices, since the others may have enough memory
@@ -21,9 +25,37 @@ func OfSlowdown(points []model.Point) []Doubt {
 		}
 	}
 	if len(found) == 0 || 4*len(found) < len(curves) {
-		return nil
+		return ofSlowdownAcrossTypes(model.Runtimes(points))
 	}
 	return found[:1]
+}
+
+// ofSlowdownAcrossTypes doubts a size that is repeatedly far slower than one of another machine type, although it has at
+// least as many cores and as much memory. GPUs have their own check.
+func ofSlowdownAcrossTypes(points []model.Point) []Doubt {
+	for _, slow := range points {
+		for _, fast := range points {
+			slowdown := math.Exp(slow.LogRuntime - fast.LogRuntime)
+			isOtherType := slow.Configuration.MachineType != fast.Configuration.MachineType
+			if isOtherType && slow.OK > 1 && fast.OK > 0 && slowdown >= minSlowdownAcrossTypes && hasAtLeast(slow, fast) {
+				return []Doubt{slowdownOf(slow, fast, slowdown)}
+			}
+		}
+	}
+	return nil
+}
+
+// hasAtLeast reports whether one cluster of CPUs is known to have as many cores and as much memory as another.
+func hasAtLeast(p, other model.Point) bool {
+	a, b := p.Resources, other.Resources
+	ratio := float64(p.Configuration.ScaleOut) / float64(other.Configuration.ScaleOut)
+	areComparable := !a.Accelerated && !b.Accelerated && b.VCPUs > 0 && b.MemoryGiB > 0
+	return areComparable && ratio*a.VCPUs >= b.VCPUs && ratio*a.MemoryGiB >= b.MemoryGiB
+}
+
+func slowdownOf(slow, fast model.Point, slowdown float64) Doubt {
+	finding := fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", slow.Configuration, slowdown, fast.Configuration)
+	return Doubt{Kind: Rising, Finding: finding}
 }
 
 func (c curve) rising() (_ Doubt, doubtful bool) {
@@ -36,6 +68,5 @@ func (c curve) rising() (_ Doubt, doubtful bool) {
 		}
 	}
 	slowdown := c.speedUp(slow, fast)
-	finding := fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", c[slow].Configuration, slowdown, c[fast].Configuration)
-	return Doubt{Kind: Rising, Finding: finding}, slowdown >= minSlowdown
+	return slowdownOf(c[slow], c[fast], slowdown), slowdown >= minSlowdown
 }

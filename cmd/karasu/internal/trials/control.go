@@ -53,11 +53,11 @@ func (r *Runner) awaitsOwnSize() bool {
 	return r.isLevelBelow(configuration(r.Baseline))
 }
 
-// isLevelBelow reports whether the search has completed on several sizes, all below one, and equally fast. They may be too
-// close together for the doubt of a flat curve.
+// isLevelBelow reports whether the search has completed only below a size, and was equally fast everywhere. It may have
+// too few sizes for the doubt of a flat curve: one early crash makes a job seem too cheap for a second trial.
 func (r *Runner) isLevelBelow(own model.Configuration) bool {
 	const noise = 1.05
-	sizes, fastest, slowest := map[int]bool{}, math.Inf(1), 0.0
+	fastest, slowest := math.Inf(1), 0.0
 	for _, step := range r.state.GetSteps() {
 		run := step.GetRun()
 		if run.GetOutcome() != karasuv1.Outcome_OUTCOME_OK {
@@ -67,9 +67,9 @@ func (r *Runner) isLevelBelow(own model.Configuration) bool {
 		if c.MachineType != own.MachineType || c.ScaleOut >= own.ScaleOut {
 			return false
 		}
-		sizes[c.ScaleOut], fastest, slowest = true, min(fastest, run.GetRuntimeSeconds()), max(slowest, run.GetRuntimeSeconds())
+		fastest, slowest = min(fastest, run.GetRuntimeSeconds()), max(slowest, run.GetRuntimeSeconds())
 	}
-	return len(sizes) > 1 && slowest <= noise*fastest
+	return slowest > 0 && slowest <= noise*fastest
 }
 
 // failuresWithoutSuccess returns the failed trials of a job that has never completed, smallest first.
