@@ -39,6 +39,14 @@ type recommendation struct {
 	Slowdown float64
 }
 
+// Chance returns that of meeting the deadline, or "" if there is none.
+func (r *recommendation) Chance() string {
+	if r.ProbabilityOfMeetingTarget == nil {
+		return ""
+	}
+	return report.Chance(r.GetProbabilityOfMeetingTarget())
+}
+
 // recommend asks karasu recommend the question that an analysis has answered. It returns nil if that names no size.
 func (s *site) recommend(ctx context.Context, asked *karasuv1.AnalyzeJobRequest, j *karasuv1.JobAnalysis) (*recommendation, error) {
 	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: j.GetJob(), InputBytes: asked.GetInputBytes()}, TargetSeconds: asked.GetDeadlineSeconds()}

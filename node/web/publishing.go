@@ -31,6 +31,8 @@ type confirmation struct {
 	IsHeld  bool
 
 	records []*karasuv1.PreviewedRecord
+	// retractions is the site's count at the time of the preview.
+	retractions uint64
 }
 
 // Names lists the jobs in one form field, because net/url limits the number of fields.
@@ -49,7 +51,7 @@ func (c *confirmation) State() string {
 		findings = append(findings, d.GetJob()+" "+d.GetKind()+" "+d.GetReason())
 	}
 	slices.Sort(findings)
-	return digest(fmt.Sprintf("%t %q %q %q", c.Resumes, c.Jobs, c.Topics, findings))
+	return digest(fmt.Sprintf("%t %d %q %q %q", c.Resumes, c.retractions, c.Jobs, c.Topics, findings))
 }
 
 // Back returns the page that the user has come from.
@@ -75,7 +77,7 @@ func (s *site) confirmationOfJob(ctx context.Context, name string) (*confirmatio
 			return nil, err
 		}
 	}
-	c.Job = j.GetJob()
+	c.Job, c.retractions = j.GetJob(), s.retractions.Load()
 	return c, nil
 }
 
@@ -88,7 +90,7 @@ func (s *site) confirmationOfPending(ctx context.Context, jobs []string) (*confi
 	concernsOthers := func(d *karasuv1.Doubt) bool { return !slices.Contains(res.GetJobs(), d.GetJob()) }
 	return &confirmation{
 		Jobs: res.GetJobs(), Topics: res.GetTopics(), Doubts: slices.DeleteFunc(res.GetDoubts(), concernsOthers),
-		records: unpublished(slices.Concat(res.GetPreview().GetRecords(), res.GetPreview().GetOtherRecords())),
+		records: unpublished(slices.Concat(res.GetPreview().GetRecords(), res.GetPreview().GetOtherRecords())), retractions: s.retractions.Load(),
 	}, nil
 }
 
@@ -122,6 +124,11 @@ func (s *site) publish(ctx context.Context, r request) (next string, err error) 
 		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: c.Job, Undo: true})
 	} else {
 		_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: c.Jobs})
+	}
+	if err == nil && c.Resumes { // a job that also lacks approval needs a second confirmation
+		if j, err := s.sharingOf(ctx, c.Job); err == nil && j.GetState() == stateUnapproved {
+			return "approve?name=" + url.QueryEscape(c.Job), nil
+		}
 	}
 	return c.Back(), err
 }
@@ -157,6 +164,7 @@ func (s *site) updateSharing(ctx context.Context, r request) (next string, err e
 	case do == "retract" && j.GetState() == stateRetracted, do == "label" && j.GetState() != stateUnlabelled:
 		err = errStale
 	case do == "retract":
+		s.retractions.Add(1)
 		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: name})
 	case do == "label":
 		if err = s.label(ctx, name, r.posted); err == nil {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sync/atomic"
 	"unicode/utf8"
 
 	"connectrpc.com/connect"
@@ -44,6 +45,8 @@ type site struct {
 	trials        karasuv1connect.TrialServiceClient
 	details       karasuv1connect.JobServiceClient
 	review        karasuv1connect.ReviewServiceClient
+	// retractions counts those made on these pages, so that an earlier confirmation cannot undo one.
+	retractions atomic.Uint64
 }
 
 func newSite(daemons []Daemon, index int) *site {

@@ -96,6 +96,9 @@ func testDoubleClick(t *testing.T, b *browser) {
 	if retract(); d.sharingOf(t, "orders") != "retracted" {
 		t.Error("an older form cannot retract the job")
 	}
+	if status := publish(); status != 409.0 || d.sharingOf(t, "orders") != "retracted" {
+		t.Errorf("a confirmation from before the retraction has the status %v", status)
+	}
 }
 
 func testOtherSize(t *testing.T, b *browser) {
