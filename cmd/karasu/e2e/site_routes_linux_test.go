@@ -245,9 +245,9 @@ func tryPlainRoutes(t *testing.T, site *organisation, h tokenHolder) {
 func TestUsersRequestsHaveKnownReferences(t *testing.T) {
 	t.Parallel()
 	translated := "Run.origin Execution.origin GetExecutionRequest.origin GetExecutionRequest.run_id ListRunsRequest.id RunMetrics.run_id " +
-		"DeleteRunsRequest.ids Replacement.ids ListDoubtsRequest.jobs"
+		"DeleteRunsRequest.ids Replacement.ids ListDoubtsRequest.jobs RunAllocation.run_id"
 	selectNothing := "Run.id Execution.application_id Executor.id BeginRunRequest.run_id ClaimTrialRequest.trial_id LoggedTrial.id " +
-		"BeginRunRequest.glue_job ImportExecutionsRequest.import_id"
+		"BeginRunRequest.glue_job ImportExecutionsRequest.import_id RunAllocation.job_id InterruptedAttempt.job_id"
 	known, isReference := strings.Fields(translated+" "+selectNothing), regexp.MustCompile(`(^|_)(job|id|origin)s?$`)
 	var check func(m protoreflect.MessageDescriptor)
 	check = func(m protoreflect.MessageDescriptor) {
