@@ -26,7 +26,7 @@ type Checker struct {
 
 // NewChecker returns a checker for a store without a [Service], as in a simulation.
 func NewChecker(db *private.DB, machines *catalog.Catalog) Checker {
-	return Checker{private: db, judge: jobs.Judge{Loader: jobs.LoaderOf(db), Catalog: machines}, lookup: MachineLookup(machines)}
+	return Checker{private: db, judge: jobs.Judge{Loader: jobs.LoaderOf(db), Catalog: machines, Labels: labels.Rule{}}, lookup: MachineLookup(machines)}
 }
 
 // RaisedDoubts is [Service.OwnDoubts] for a job whose owner has confirmed nothing.
