@@ -17,7 +17,7 @@ type Exemptions struct {
 	// AsFast have completed about as fast as the fastest size that is no larger. A hidden crash on a smaller
 	// size would hardly take as long as the whole job, so the job is merely too large there.
 	AsFast []string
-	// Gradual is Tried if the job slows down only as communication can make it, and is otherwise empty. Such a job
+	// Gradual are slower than smaller sizes only as communication can make them. Such a job
 	// is truly faster on fewer nodes, and may need them to meet its deadline.
 	Gradual []string
 	// Tried have a run. A doubt about failures says nothing against the size that has completed, and a job
@@ -39,10 +39,7 @@ func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
 		e.AsFast = e.Tried
 		return e
 	}
-	if slowsGradually(points) {
-		e.AsFast, e.Gradual = e.Tried, e.Tried
-		return e
-	}
+	e.Gradual = gradualSizes(points)
 	completed := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return p.OK == 0 })
 	cores := func(p model.Point) float64 { return float64(p.Configuration.ScaleOut) * max(p.Resources.VCPUs, 1) }
 	for _, p := range completed {
@@ -59,19 +56,25 @@ func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
 	return e
 }
 
-// slowsGradually reports whether a job has one curve, on which no size is slower than the one before it by more than
-// the ratio of their nodes. An early crash leaves a step instead. A wide gap could hide one, so it is limited too.
-func slowsGradually(points []model.Point) bool {
+// gradualSizes returns nil unless a job has one curve, on which no size is slower than the one before it by more than
+// the ratio of their nodes. An early crash leaves a step instead. A wide gap could hide one, so the sizes end before it.
+func gradualSizes(points []model.Point) (sizes []string) {
 	curves := curvesOf(points)
 	if len(curves) != 1 || len(curves[0]) != len(model.Runtimes(points)) {
-		return false
+		return nil
 	}
-	for c, i := curves[0], 1; i < len(c); i++ {
-		if c.speedUp(i, i-1) > min(max(c.growth(i-1, i), aboutAsFast), minSlowdown) {
-			return false
+	c, isPastGap := curves[0], false
+	sizes = []string{c[0].Configuration.String()}
+	for i := 1; i < len(c); i++ {
+		slowdown := c.speedUp(i, i-1)
+		if slowdown > max(c.growth(i-1, i), aboutAsFast) {
+			return nil
+		}
+		if isPastGap = isPastGap || slowdown > minSlowdown; !isPastGap {
+			sizes = append(sizes, c[i].Configuration.String())
 		}
 	}
-	return true
+	return sizes
 }
 
 // AreTooShort reports whether all runs took under a second. The start of a process varies by more than their sizes then do.
@@ -91,7 +94,7 @@ func mayMiscountWork(r model.Run) bool {
 func (e Exemptions) From(k Kind) []string {
 	switch k {
 	case Flat:
-		return e.AsFast
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.AsFast, e.Gradual))))
 	case Rising:
 		return e.Gradual
 	case OneSize, Unfinished:
