@@ -128,6 +128,11 @@ func TestAllCommandsLeaveASizeThatLostARun(t *testing.T) {
 				"recommend --job md --format databricks --definition cluster.json": `"num_workers": (\d+)`,
 				"analyze --job md":                                                 `for production is (\d+)x`,
 			}
+			if name == "doubt" { // a definition states the job's own size, so it stays as it is
+				const resize = "recommend --job md --format databricks --definition cluster.json"
+				delete(outlets, resize)
+				w.types(resize, "", 0, `"num_workers": 3`)
+			}
 			if c.losesRun {
 				writeFile(t, w.folder, "md.sh", "exit 1")
 				w.types("run --job md"+command, "", 1, "md on 4x")
