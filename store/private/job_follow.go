@@ -69,16 +69,13 @@ func (t *indexTxn) noteLoan(own, lent model.Run, kind Loan) {
 	own.Workload.Dataset, lent.Workload.Dataset = "", ""
 	loan := &karasuv1.StoredLoan{
 		Own: wire.FromLabels(own.Workload, own.Configuration.MachineType), Borrowed: wire.FromLabels(lent.Workload, lent.Configuration.MachineType),
-		ForSearch: kind == SearchLoan,
-	}
-	for _, d := range own.Doubts {
-		loan.OwnDoubts = append(loan.OwnDoubts, d.Key())
+		OwnDoubt: own.Doubts.Key(), ForSearch: kind == SearchLoan,
 	}
 	record, remembered := t.editRecord(lent.Workload.Job), 0
 	for _, earlier := range record.GetLoans() {
 		remembered += len(earlier.GetRuns())
 		hasSameLabels := proto.Equal(earlier.GetOwn(), loan.GetOwn()) && proto.Equal(earlier.GetBorrowed(), loan.GetBorrowed())
-		if hasSameLabels && slices.Equal(earlier.GetOwnDoubts(), loan.GetOwnDoubts()) && earlier.GetForSearch() == loan.GetForSearch() {
+		if hasSameLabels && earlier.GetOwnDoubt() == loan.GetOwnDoubt() && earlier.GetForSearch() == loan.GetForSearch() {
 			loan = earlier
 		}
 	}

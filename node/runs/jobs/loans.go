@@ -99,11 +99,8 @@ func (l *Loader) restore(ctx context.Context, j Job, loans []*karasuv1.StoredLoa
 		for _, loan := range slices.Backward(loans) {
 			if own := loan.GetOwn(); isOfLoan(&r, loan) {
 				r.Workload.Infrastructure, r.Workload.Framework, r.Workload.Algorithm = own.GetInfrastructure(), own.GetFramework(), own.GetAlgorithm()
-				r.Configuration.MachineType, r.Doubts, isRestored = own.GetMachineType(), nil, true
+				r.Configuration.MachineType, r.Doubts, isRestored = own.GetMachineType(), model.ParseDoubts(loan.GetOwnDoubt()), true
 				r.Allocation.Unit = ""
-				for _, key := range loan.GetOwnDoubts() {
-					r.Doubts = r.Doubts.With(model.ParseDoubt(key))
-				}
 			}
 		}
 		if isRestored {

@@ -6467,7 +6467,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xb9\a\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xcc\a\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6501,7 +6501,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01\"\x93\x02\n" +
+	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\x93\x02\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +

@@ -594,8 +594,8 @@ type StoredLoan struct {
 	// What they had before, and what they got.
 	Own      *JobLabels `protobuf:"bytes,1,opt,name=own,proto3" json:"own,omitempty"`
 	Borrowed *JobLabels `protobuf:"bytes,2,opt,name=borrowed,proto3" json:"borrowed,omitempty"`
-	// The keys of the doubts that they had before.
-	OwnDoubts []string `protobuf:"bytes,3,rep,name=own_doubts,json=ownDoubts,proto3" json:"own_doubts,omitempty"`
+	// The key of the doubts that they had before.
+	OwnDoubt string `protobuf:"bytes,3,opt,name=own_doubt,json=ownDoubt,proto3" json:"own_doubt,omitempty"`
 	// Their sorted marks.
 	Runs []uint64 `protobuf:"fixed64,4,rep,packed,name=runs,proto3" json:"runs,omitempty"`
 	// The labels are those of a search, and are restored if it is deleted without a completed trial.
@@ -648,11 +648,11 @@ func (x *StoredLoan) GetBorrowed() *JobLabels {
 	return nil
 }
 
-func (x *StoredLoan) GetOwnDoubts() []string {
+func (x *StoredLoan) GetOwnDoubt() string {
 	if x != nil {
-		return x.OwnDoubts
+		return x.OwnDoubt
 	}
-	return nil
+	return ""
 }
 
 func (x *StoredLoan) GetRuns() []uint64 {
@@ -823,16 +823,15 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\x0fearlier_command\x18\a \x01(\fR\x0eearlierCommand\x12\x1f\n" +
 	"\vshared_runs\x18\b \x03(\x06R\n" +
 	"sharedRunsB\x16\n" +
-	"\x14_resumes_unix_millis\"\xb8\x01\n" +
+	"\x14_resumes_unix_millis\"\xb6\x01\n" +
 	"\n" +
 	"StoredLoan\x12&\n" +
 	"\x03own\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\x03own\x120\n" +
-	"\bborrowed\x18\x02 \x01(\v2\x14.karasu.v1.JobLabelsR\bborrowed\x12\x1d\n" +
-	"\n" +
-	"own_doubts\x18\x03 \x03(\tR\townDoubts\x12\x12\n" +
+	"\bborrowed\x18\x02 \x01(\v2\x14.karasu.v1.JobLabelsR\bborrowed\x12\x1b\n" +
+	"\town_doubt\x18\x03 \x01(\tR\bownDoubt\x12\x12\n" +
 	"\x04runs\x18\x04 \x03(\x06R\x04runs\x12\x1d\n" +
 	"\n" +
-	"for_search\x18\x05 \x01(\bR\tforSearch\"\x9f\x02\n" +
+	"for_search\x18\x05 \x01(\bR\tforSearch\"\xad\x02\n" +
 	"\n" +
 	"StoredMove\x12\x19\n" +
 	"\bfrom_job\x18\x01 \x01(\tR\afromJob\x12\x15\n" +
@@ -843,7 +842,7 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\vunix_millis\x18\x06 \x01(\x01R\n" +
 	"unixMillis\x12$\n" +
 	"\rcontradiction\x18\b \x01(\tR\rcontradiction\x12,\n" +
-	"\x12named_machine_type\x18\t \x01(\tR\x10namedMachineTypeJ\x04\b\a\x10\bB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x12named_machine_type\x18\t \x01(\tR\x10namedMachineTypeJ\x04\b\a\x10\bR\fignores_gpusB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_job_state_proto_rawDescOnce sync.Once

@@ -1138,11 +1138,11 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\testimated\x18\x06 \x01(\bR\testimated\x12\x1f\n" +
 	"\vshared_runs\x18\a \x03(\x06R\n" +
 	"sharedRunsB\x16\n" +
-	"\x14_resumes_unix_millis\"\x87\x01\n" +
+	"\x14_resumes_unix_millis\"\x95\x01\n" +
 	"\x11UpdateJobResponse\x12/\n" +
 	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12)\n" +
 	"\rcontradiction\x18\x03 \x01(\tH\x00R\rcontradiction\x88\x01\x01B\x10\n" +
-	"\x0e_contradictionJ\x04\b\x02\x10\x03\"$\n" +
+	"\x0e_contradictionJ\x04\b\x02\x10\x03R\fignores_gpus\"$\n" +
 	"\x10DeleteJobRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"6\n" +
 	"\x11DeleteJobResponse\x12!\n" +
