@@ -99,11 +99,14 @@ class Recommendation:
         """The first prediction. It can miss a target that no candidate meets.
 
         A Slurm job without a search may have no predictions. This then describes its latest run.
-        While the job's runs are in doubt, this is the size that it has in production. If it has none,
-        this raises LookupError.
+        While the job's runs are in doubt, this is the size that it has in production.
+        If it has none, this raises LookupError.
         """
         if not self.predictions and self.in_doubt:
-            raise LookupError("the job's runs are in doubt, and it has no size in production; see karasu jobs confirm")
+            raise LookupError(
+                "the job's runs are in doubt, and it has no size in production; "
+                "see karasu jobs confirm"
+            )
         if not self.predictions and "latest" in self.raw:
             return Prediction.from_json(self.raw["latest"])
         return self.predictions[0]
