@@ -151,7 +151,8 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	switch w := want.(type) {
 	case map[string]any:
 		for key, v := range w {
-			covers(t, path+"."+key, v, got.(map[string]any)[key], values && key != computationTime)
+			wasLeftEmpty := key == "stop_reason" && v == "" && strings.Contains(path, "search list") // up to 0.15.0
+			covers(t, path+"."+key, v, got.(map[string]any)[key], values && key != computationTime && !wasLeftEmpty)
 		}
 	case []any:
 		g := got.([]any)

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -35,7 +36,8 @@ func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *orga
 	for _, query := range []string{"runs list", "records list --topic north/mpi/openmm", "records list --topic */mpi/wrf"} {
 		want[query] = o.answer(query)
 	}
-	planned := o.nextRunOf("pausing").Cost.SecondsLeft
+	sameSize := []string{"--min-workers", fmt.Sprint(training.Workers), "--max-workers", fmt.Sprint(training.Workers)}
+	planned := o.nextRunOf("pausing", sameSize...).Cost.SecondsLeft
 	check := func(name string, home *organisation) {
 		for query, answer := range want {
 			covers(t, name+": "+query, answer, home.answer(query), true)
@@ -47,7 +49,7 @@ func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *orga
 		if strings.Contains(user.line("records list"), "amber") {
 			t.Errorf("%s: the member has fetched a program that it does not use", name)
 		}
-		if now := home.nextRunOf("pausing").Cost.SecondsLeft; !isWithin(.001, now, planned) {
+		if now := home.nextRunOf("pausing", sameSize...).Cost.SecondsLeft; !isWithin(.001, now, planned) {
 			t.Errorf("%s: the training job is planned to take %.0f s, and took %.0f s with its pauses", name, now, planned)
 		}
 	}
