@@ -69,7 +69,7 @@ with DAG("named", schedule=None):
 with DAG("guarded", schedule=None, tags=["karasu:tune"]):
     for name, minutes in (("tight", 20), ("near", 29), ("generous", 720), ("target", 720)):
         timeout = timedelta(minutes=minutes)
-        SparkSubmitOperator(task_id=name, name=NAME, execution_timeout=timeout, **SIZE)
+        SparkSubmitOperator(task_id=name, name=NAME, execution_timeout=timeout, retries=1, **SIZE)
     properties = {"spark.dynamicAllocation.enabled": "false", "spark.executor.instances": "8"}
     batch = {
         "pyspark_batch": {"main_python_file_uri": "gs://jobs/a.py"},
