@@ -251,7 +251,7 @@ func testHiddenSlurm(_ *testing.T, u *slurmUser) {
 	u.script("sleep 11")
 	u.must("catalog", "slurm")
 	u.search("--framework mpi --machine-types batch --nodes 2 -- env -u X sbatch --wait -N {nodes} md.sh").ends(0, "includes the wait in Slurm's queue", "held from publication")
-	u.begin("search run --job array --algorithm x --framework mpi --machine-types batch --nodes 2 -- sbatch --wait --array=1-2 -N {nodes} md.sh").ends(0, "Result: 2xbatch", "held from publication")
+	u.begin("search run --job array --algorithm x --framework mpi --machine-types batch --nodes 2 -- sbatch --wait --array=1-2 -N {nodes} md.sh").ends(0, "2xbatch, but it is in doubt", "held from publication")
 }
 
 // TestSlurmForgetsJobs has a controller that forgets a job soon after it has ended, and no accounting.
