@@ -135,9 +135,7 @@ func TestSlurmBillRanksEveryCommand(t *testing.T) {
 		if run := u.night("", "warning", "--restart"); run.workers != 8 {
 			t.Errorf("the edited script got %+v", run)
 		}
-		u.search("--efficiency 30% --unit node"+submitMD).ends(0, "warning", "--restart", "keep the script's own size, 1xold")
-		u.begin(optionsOfMD).ends(0, "--nodes=1", "warning")
-		u.search("--efficiency 30% --unit node --restart"+submitMD).ends(0, "Result: 3xold")
+		u.search("--efficiency 30% --unit node"+submitMD).ends(0, "it is measured again", "Result: 3xold")
 		if output := u.begin(optionsOfMD).ends(0, "--nodes=3"); strings.Contains(output, "other resources") {
 			t.Errorf("the measured layout is still warned of:\n%s", output)
 		}

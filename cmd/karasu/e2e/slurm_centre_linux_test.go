@@ -53,7 +53,7 @@ func TestSlurmAtACentre(t *testing.T) {
 		code, maxJobs int
 	}{
 		"fixed":   {"srun -N1 -n2 sleep 15", "longest step has 2 tasks on any size", 0, 3},
-		"masked":  {"sleep 2; srun test $SLURM_NNODES = 1; date", "ran only on 1xbatch", 0, 4}, // 4 nodes would be a square
+		"masked":  {"sleep 2; srun test $SLURM_NNODES = 1; date", "ran only on 1xbatch", 0, 5}, // 4 nodes would be a square, and one is the closing run
 		"missing": {"sleep 2; srun no-such-program; date", "failed on every size", 1, 3},
 	} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
@@ -135,7 +135,7 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("colliding", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", statesRuntime("SLURM_NNODES"), "test $SLURM_NNODES = 4")
-		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(0, "trials that share files", "but it is in doubt", "held from publication")
+		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(1, "trials that share files", "but it is in doubt", "held from publication", "closing run on 2xbatch did not complete")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 2xbatch")
 	})
 	c.user("exclusive", func(_ *testing.T, u *slurmUser) {
