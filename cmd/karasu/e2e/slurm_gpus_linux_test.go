@@ -205,7 +205,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.begin("import csv sacct.txt --infrastructure slurm --framework mpi --algorithm openmm --map Partition=machine_type").ends(0, "Imported 2 runs")
 		u.hasConfigurations("1xmixed.a100", "1xmixed.v100")
 	})
-	c.user("sacct-parts", func(_ *testing.T, u *slurmUser) {
+	c.user("sacct-parts", func(t *testing.T, u *slurmUser) {
 		u.script(oneGPU, "torchrun; sleep $((8 / SLURM_GPUS_ON_NODE))")
 		for _, gpus := range []int{1, 2, 4} {
 			u.slurm.must(slices.Concat(u.inside, []string{"sbatch", fmt.Sprint("--gres=gpu:v100:", gpus), fmt.Sprint("--cpus-per-task=", 4*gpus), "md.sh"})...)
@@ -216,10 +216,19 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.must("catalog", "slurm")
 		u.begin("import csv sacct.txt --infrastructure slurm --framework pytorch --algorithm bert --map Partition=machine_type").ends(0, "Imported 3 runs")
 		u.hasConfigurations("1xmixed.v100-4cpu-1gpu", "2xmixed.v100-4cpu-1gpu", "4xmixed.v100-4cpu-1gpu")
-		for _, gpus := range []string{"2", "4"} {
+		// A dump does not show the tasks, so only the GPUs per node of the latest run have options.
+		printed := 0
+		for _, gpus := range []string{"1", "2", "4"} {
 			options := u.must("recommend", "--job", "sacct-parts", "--nodes", gpus, "--format", "sbatch")
+			if strings.TrimSpace(options) == "" {
+				continue
+			}
+			printed++
 			u.slurm.must(slices.Concat(u.inside, strings.Fields("sbatch --wait "+options+" md.sh"))...)
 			u.lastGot("mixed", gpus+"xv100")
+		}
+		if printed != 1 {
+			t.Errorf("%d sizes have options, want 1", printed)
 		}
 	})
 }
