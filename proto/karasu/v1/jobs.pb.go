@@ -227,6 +227,8 @@ type JobDetails struct {
 	FormerNames []string `protobuf:"bytes,10,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
 	// Why search_result may be out of date, one clause each.
 	SearchCaveats []string `protobuf:"bytes,11,rep,name=search_caveats,json=searchCaveats,proto3" json:"search_caveats,omitempty"`
+	// Set for a site's user, who cannot approve a job: its name in the operator's commands.
+	OperatorJob   string `protobuf:"bytes,20,opt,name=operator_job,json=operatorJob,proto3" json:"operator_job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -336,6 +338,13 @@ func (x *JobDetails) GetSearchCaveats() []string {
 		return x.SearchCaveats
 	}
 	return nil
+}
+
+func (x *JobDetails) GetOperatorJob() string {
+	if x != nil {
+		return x.OperatorJob
+	}
+	return ""
 }
 
 // JobWorkload is a job's runs of one program and dataset on one infrastructure.
@@ -1084,7 +1093,7 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\x13without_publication\x18\x02 \x01(\bR\x12withoutPublication\"n\n" +
 	"\x0eGetJobResponse\x12/\n" +
 	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12+\n" +
-	"\x11replaces_searches\x18\x02 \x01(\bR\x10replacesSearches\"\xa9\x03\n" +
+	"\x11replaces_searches\x18\x02 \x01(\bR\x10replacesSearches\"\xcc\x03\n" +
 	"\n" +
 	"JobDetails\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x124\n" +
@@ -1098,7 +1107,8 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\x13publication_reasons\x18\t \x03(\tR\x12publicationReasons\x12!\n" +
 	"\fformer_names\x18\n" +
 	" \x03(\tR\vformerNames\x12%\n" +
-	"\x0esearch_caveats\x18\v \x03(\tR\rsearchCaveats\"\xad\x01\n" +
+	"\x0esearch_caveats\x18\v \x03(\tR\rsearchCaveats\x12!\n" +
+	"\foperator_job\x18\x14 \x01(\tR\voperatorJob\"\xad\x01\n" +
 	"\vJobWorkload\x12,\n" +
 	"\x06labels\x18\x01 \x01(\v2\x14.karasu.v1.JobLabelsR\x06labels\x12\x18\n" +
 	"\acurrent\x18\x02 \x01(\bR\acurrent\x121\n" +

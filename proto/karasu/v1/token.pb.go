@@ -94,6 +94,69 @@ func (x *ApiToken) GetExpires() int64 {
 	return 0
 }
 
+// ApiEndpoint is how clients reach the TCP API.
+type ApiEndpoint struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Url   string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	// The daemon's own certificate in PEM, and "sha256:" with its hash in hex. Both are empty if the API
+	// uses another certificate, or none.
+	Certificate   string `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	Fingerprint   string `protobuf:"bytes,3,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApiEndpoint) Reset() {
+	*x = ApiEndpoint{}
+	mi := &file_karasu_v1_token_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApiEndpoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApiEndpoint) ProtoMessage() {}
+
+func (x *ApiEndpoint) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_token_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApiEndpoint.ProtoReflect.Descriptor instead.
+func (*ApiEndpoint) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ApiEndpoint) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *ApiEndpoint) GetCertificate() string {
+	if x != nil {
+		return x.Certificate
+	}
+	return ""
+}
+
+func (x *ApiEndpoint) GetFingerprint() string {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return ""
+}
+
 type CreateTokenRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -106,7 +169,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_karasu_v1_token_proto_msgTypes[1]
+	mi := &file_karasu_v1_token_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -118,7 +181,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[1]
+	mi := &file_karasu_v1_token_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -131,7 +194,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -156,16 +219,20 @@ func (x *CreateTokenRequest) GetValidSeconds() int64 {
 }
 
 type CreateTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         *ApiToken              `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	Secret        string                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Token  *ApiToken              `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Secret string                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
+	// Unset if the TCP API is disabled.
+	Endpoint *ApiEndpoint `protobuf:"bytes,3,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	// The TCP API was disabled, and has been enabled for this user.
+	EnabledApi    bool `protobuf:"varint,4,opt,name=enabled_api,json=enabledApi,proto3" json:"enabled_api,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_karasu_v1_token_proto_msgTypes[2]
+	mi := &file_karasu_v1_token_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -177,7 +244,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[2]
+	mi := &file_karasu_v1_token_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -190,7 +257,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateTokenResponse) GetToken() *ApiToken {
@@ -207,6 +274,20 @@ func (x *CreateTokenResponse) GetSecret() string {
 	return ""
 }
 
+func (x *CreateTokenResponse) GetEndpoint() *ApiEndpoint {
+	if x != nil {
+		return x.Endpoint
+	}
+	return nil
+}
+
+func (x *CreateTokenResponse) GetEnabledApi() bool {
+	if x != nil {
+		return x.EnabledApi
+	}
+	return false
+}
+
 type ListTokensRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -215,7 +296,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_karasu_v1_token_proto_msgTypes[3]
+	mi := &file_karasu_v1_token_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -227,7 +308,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[3]
+	mi := &file_karasu_v1_token_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -240,19 +321,21 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{4}
 }
 
 type ListTokensResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tokens        []*ApiToken            `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Tokens []*ApiToken            `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	// Unset if the TCP API is disabled.
+	Endpoint      *ApiEndpoint `protobuf:"bytes,2,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListTokensResponse) Reset() {
 	*x = ListTokensResponse{}
-	mi := &file_karasu_v1_token_proto_msgTypes[4]
+	mi := &file_karasu_v1_token_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -264,7 +347,7 @@ func (x *ListTokensResponse) String() string {
 func (*ListTokensResponse) ProtoMessage() {}
 
 func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[4]
+	mi := &file_karasu_v1_token_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -277,12 +360,19 @@ func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensResponse.ProtoReflect.Descriptor instead.
 func (*ListTokensResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListTokensResponse) GetTokens() []*ApiToken {
 	if x != nil {
 		return x.Tokens
+	}
+	return nil
+}
+
+func (x *ListTokensResponse) GetEndpoint() *ApiEndpoint {
+	if x != nil {
+		return x.Endpoint
 	}
 	return nil
 }
@@ -296,7 +386,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_karasu_v1_token_proto_msgTypes[5]
+	mi := &file_karasu_v1_token_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +398,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[5]
+	mi := &file_karasu_v1_token_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +411,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -339,7 +429,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_karasu_v1_token_proto_msgTypes[6]
+	mi := &file_karasu_v1_token_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -351,7 +441,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_token_proto_msgTypes[6]
+	mi := &file_karasu_v1_token_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -364,7 +454,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_token_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_token_proto_rawDescGZIP(), []int{7}
 }
 
 var File_karasu_v1_token_proto protoreflect.FileDescriptor
@@ -376,17 +466,25 @@ const file_karasu_v1_token_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06scopes\x18\x02 \x03(\tR\x06scopes\x12\x18\n" +
 	"\acreated\x18\x03 \x01(\x03R\acreated\x12\x18\n" +
-	"\aexpires\x18\x04 \x01(\x03R\aexpires\"e\n" +
+	"\aexpires\x18\x04 \x01(\x03R\aexpires\"c\n" +
+	"\vApiEndpoint\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12 \n" +
+	"\vcertificate\x18\x02 \x01(\tR\vcertificate\x12 \n" +
+	"\vfingerprint\x18\x03 \x01(\tR\vfingerprint\"e\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06scopes\x18\x02 \x03(\tR\x06scopes\x12#\n" +
-	"\rvalid_seconds\x18\x03 \x01(\x03R\fvalidSeconds\"X\n" +
+	"\rvalid_seconds\x18\x03 \x01(\x03R\fvalidSeconds\"\xad\x01\n" +
 	"\x13CreateTokenResponse\x12)\n" +
 	"\x05token\x18\x01 \x01(\v2\x13.karasu.v1.ApiTokenR\x05token\x12\x16\n" +
-	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x13\n" +
-	"\x11ListTokensRequest\"A\n" +
+	"\x06secret\x18\x02 \x01(\tR\x06secret\x122\n" +
+	"\bendpoint\x18\x03 \x01(\v2\x16.karasu.v1.ApiEndpointR\bendpoint\x12\x1f\n" +
+	"\venabled_api\x18\x04 \x01(\bR\n" +
+	"enabledApi\"\x13\n" +
+	"\x11ListTokensRequest\"u\n" +
 	"\x12ListTokensResponse\x12+\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x13.karasu.v1.ApiTokenR\x06tokens\"(\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x13.karasu.v1.ApiTokenR\x06tokens\x122\n" +
+	"\bendpoint\x18\x02 \x01(\v2\x16.karasu.v1.ApiEndpointR\bendpoint\"(\n" +
 	"\x12RevokeTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x15\n" +
 	"\x13RevokeTokenResponse2\xfb\x01\n" +
@@ -408,30 +506,33 @@ func file_karasu_v1_token_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_token_proto_rawDescData
 }
 
-var file_karasu_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_karasu_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_karasu_v1_token_proto_goTypes = []any{
 	(*ApiToken)(nil),            // 0: karasu.v1.ApiToken
-	(*CreateTokenRequest)(nil),  // 1: karasu.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil), // 2: karasu.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),   // 3: karasu.v1.ListTokensRequest
-	(*ListTokensResponse)(nil),  // 4: karasu.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),  // 5: karasu.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil), // 6: karasu.v1.RevokeTokenResponse
+	(*ApiEndpoint)(nil),         // 1: karasu.v1.ApiEndpoint
+	(*CreateTokenRequest)(nil),  // 2: karasu.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil), // 3: karasu.v1.CreateTokenResponse
+	(*ListTokensRequest)(nil),   // 4: karasu.v1.ListTokensRequest
+	(*ListTokensResponse)(nil),  // 5: karasu.v1.ListTokensResponse
+	(*RevokeTokenRequest)(nil),  // 6: karasu.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil), // 7: karasu.v1.RevokeTokenResponse
 }
 var file_karasu_v1_token_proto_depIdxs = []int32{
 	0, // 0: karasu.v1.CreateTokenResponse.token:type_name -> karasu.v1.ApiToken
-	0, // 1: karasu.v1.ListTokensResponse.tokens:type_name -> karasu.v1.ApiToken
-	1, // 2: karasu.v1.TokenService.CreateToken:input_type -> karasu.v1.CreateTokenRequest
-	3, // 3: karasu.v1.TokenService.ListTokens:input_type -> karasu.v1.ListTokensRequest
-	5, // 4: karasu.v1.TokenService.RevokeToken:input_type -> karasu.v1.RevokeTokenRequest
-	2, // 5: karasu.v1.TokenService.CreateToken:output_type -> karasu.v1.CreateTokenResponse
-	4, // 6: karasu.v1.TokenService.ListTokens:output_type -> karasu.v1.ListTokensResponse
-	6, // 7: karasu.v1.TokenService.RevokeToken:output_type -> karasu.v1.RevokeTokenResponse
-	5, // [5:8] is the sub-list for method output_type
-	2, // [2:5] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	1, // 1: karasu.v1.CreateTokenResponse.endpoint:type_name -> karasu.v1.ApiEndpoint
+	0, // 2: karasu.v1.ListTokensResponse.tokens:type_name -> karasu.v1.ApiToken
+	1, // 3: karasu.v1.ListTokensResponse.endpoint:type_name -> karasu.v1.ApiEndpoint
+	2, // 4: karasu.v1.TokenService.CreateToken:input_type -> karasu.v1.CreateTokenRequest
+	4, // 5: karasu.v1.TokenService.ListTokens:input_type -> karasu.v1.ListTokensRequest
+	6, // 6: karasu.v1.TokenService.RevokeToken:input_type -> karasu.v1.RevokeTokenRequest
+	3, // 7: karasu.v1.TokenService.CreateToken:output_type -> karasu.v1.CreateTokenResponse
+	5, // 8: karasu.v1.TokenService.ListTokens:output_type -> karasu.v1.ListTokensResponse
+	7, // 9: karasu.v1.TokenService.RevokeToken:output_type -> karasu.v1.RevokeTokenResponse
+	7, // [7:10] is the sub-list for method output_type
+	4, // [4:7] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_token_proto_init() }
@@ -445,7 +546,7 @@ func file_karasu_v1_token_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_token_proto_rawDesc), len(file_karasu_v1_token_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
