@@ -1878,8 +1878,10 @@ type SearchSettings struct {
 	// Any other also limits the job's later answers and its production runs.
 	MachineTypesAssumed bool `protobuf:"varint,16,opt,name=machine_types_assumed,json=machineTypesAssumed,proto3" json:"machine_types_assumed,omitempty"`
 	ScaleOutsAssumed    bool `protobuf:"varint,17,opt,name=scale_outs_assumed,json=scaleOutsAssumed,proto3" json:"scale_outs_assumed,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The machine on which the client runs the trials as threads, such as host-16c-64g. It is empty if they may run elsewhere.
+	Host          string `protobuf:"bytes,18,opt,name=host,proto3" json:"host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchSettings) Reset() {
@@ -2029,6 +2031,13 @@ func (x *SearchSettings) GetScaleOutsAssumed() bool {
 		return x.ScaleOutsAssumed
 	}
 	return false
+}
+
+func (x *SearchSettings) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
 }
 
 // Prediction of what a configuration would do. Intervals are central 80%.
@@ -6615,7 +6624,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x02 \x01(\tR\x03job\"J\n" +
 	"\x12DeleteRunsResponse\x12\x18\n" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
-	"\bsearches\x18\x02 \x01(\rR\bsearches\"\x83\x05\n" +
+	"\bsearches\x18\x02 \x01(\rR\bsearches\"\x97\x05\n" +
 	"\x0eSearchSettings\x12/\n" +
 	"\bworkload\x18\x01 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12%\n" +
 	"\x0etarget_seconds\x18\x02 \x01(\x01R\rtargetSeconds\x12\x1c\n" +
@@ -6638,7 +6647,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0fproduction_runs\x18\x0e \x01(\rR\x0eproductionRuns\x12%\n" +
 	"\x0emin_efficiency\x18\x0f \x01(\x01R\rminEfficiency\x122\n" +
 	"\x15machine_types_assumed\x18\x10 \x01(\bR\x13machineTypesAssumed\x12,\n" +
-	"\x12scale_outs_assumed\x18\x11 \x01(\bR\x10scaleOutsAssumed\"\x8a\x06\n" +
+	"\x12scale_outs_assumed\x18\x11 \x01(\bR\x10scaleOutsAssumed\x12\x12\n" +
+	"\x04host\x18\x12 \x01(\tR\x04host\"\x8a\x06\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +

@@ -81,7 +81,10 @@ type PreviewApprovalResponse struct {
 	// The jobs among them that wait because an upgrade added to what they would publish.
 	HeldByUpgrade []string `protobuf:"bytes,5,rep,name=held_by_upgrade,json=heldByUpgrade,proto3" json:"held_by_upgrade,omitempty"`
 	// The doubts that the approval would dismiss.
-	Doubts        []*Doubt `protobuf:"bytes,6,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	Doubts []*Doubt `protobuf:"bytes,6,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// The topics whose labels Karasu has assumed, and to which the user has not consented yet. The preview covers
+	// every job that has one. Pass them to ApproveJobs.
+	AssumedTopics []string `protobuf:"bytes,7,rep,name=assumed_topics,json=assumedTopics,proto3" json:"assumed_topics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,11 +161,20 @@ func (x *PreviewApprovalResponse) GetDoubts() []*Doubt {
 	return nil
 }
 
+func (x *PreviewApprovalResponse) GetAssumedTopics() []string {
+	if x != nil {
+		return x.AssumedTopics
+	}
+	return nil
+}
+
 type ApproveJobsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Jobs  []string               `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	// Approve every automatically named job, including those found later.
-	Future        bool `protobuf:"varint,2,opt,name=future,proto3" json:"future,omitempty"`
+	Future bool `protobuf:"varint,2,opt,name=future,proto3" json:"future,omitempty"`
+	// From PreviewApproval. The consent also covers later jobs with these labels.
+	AssumedTopics []string `protobuf:"bytes,3,rep,name=assumed_topics,json=assumedTopics,proto3" json:"assumed_topics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +221,13 @@ func (x *ApproveJobsRequest) GetFuture() bool {
 		return x.Future
 	}
 	return false
+}
+
+func (x *ApproveJobsRequest) GetAssumedTopics() []string {
+	if x != nil {
+		return x.AssumedTopics
+	}
+	return nil
 }
 
 type ApproveJobsResponse struct {
@@ -351,17 +370,19 @@ const file_karasu_v1_approval_proto_rawDesc = "" +
 	"\n" +
 	"\x18karasu/v1/approval.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x15karasu/v1/doubt.proto\",\n" +
 	"\x16PreviewApprovalRequest\x12\x12\n" +
-	"\x04jobs\x18\x01 \x03(\tR\x04jobs\"\xea\x01\n" +
+	"\x04jobs\x18\x01 \x03(\tR\x04jobs\"\x91\x02\n" +
 	"\x17PreviewApprovalResponse\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x129\n" +
 	"\apreview\x18\x03 \x01(\v2\x1f.karasu.v1.PreviewShareResponseR\apreview\x12\x16\n" +
 	"\x06future\x18\x04 \x01(\bR\x06future\x12&\n" +
 	"\x0fheld_by_upgrade\x18\x05 \x03(\tR\rheldByUpgrade\x12(\n" +
-	"\x06doubts\x18\x06 \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\"@\n" +
+	"\x06doubts\x18\x06 \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12%\n" +
+	"\x0eassumed_topics\x18\a \x03(\tR\rassumedTopics\"g\n" +
 	"\x12ApproveJobsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\tR\x04jobs\x12\x16\n" +
-	"\x06future\x18\x02 \x01(\bR\x06future\"/\n" +
+	"\x06future\x18\x02 \x01(\bR\x06future\x12%\n" +
+	"\x0eassumed_topics\x18\x03 \x03(\tR\rassumedTopics\"/\n" +
 	"\x13ApproveJobsResponse\x12\x18\n" +
 	"\apending\x18\x01 \x03(\tR\apending\"+\n" +
 	"\x15RevokeApprovalRequest\x12\x12\n" +

@@ -271,7 +271,9 @@ type DescribeTopicRequest struct {
 	// "spark/kmeans", or an algorithm. It also matches the other spellings of each program.
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Lists only the contributors whose name or id contains this text. It changes no figure.
-	Contributor   string `protobuf:"bytes,2,opt,name=contributor,proto3" json:"contributor,omitempty"`
+	Contributor string `protobuf:"bytes,2,opt,name=contributor,proto3" json:"contributor,omitempty"`
+	// Selects nearest_curves; 0 is unknown.
+	InputBytes    float64 `protobuf:"fixed64,3,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +322,13 @@ func (x *DescribeTopicRequest) GetContributor() string {
 	return ""
 }
 
+func (x *DescribeTopicRequest) GetInputBytes() float64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
 type DescribeTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request as a pattern.
@@ -346,7 +355,9 @@ type DescribeTopicResponse struct {
 	// that the catalog knows.
 	Infrastructures []*SizingInfrastructure `protobuf:"bytes,14,rep,name=infrastructures,proto3" json:"infrastructures,omitempty"`
 	// Up to 10 remarks, each on a name that several of the organisations use, whether they are listed or not.
-	Notes         []string `protobuf:"bytes,15,rep,name=notes,proto3" json:"notes,omitempty"`
+	Notes []string `protobuf:"bytes,15,rep,name=notes,proto3" json:"notes,omitempty"`
+	// If the request has an input: up to three curves of the first program, those with the nearest input.
+	NearestCurves []*MeasuredCurve `protobuf:"bytes,16,rep,name=nearest_curves,json=nearestCurves,proto3" json:"nearest_curves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -482,6 +493,13 @@ func (x *DescribeTopicResponse) GetInfrastructures() []*SizingInfrastructure {
 func (x *DescribeTopicResponse) GetNotes() []string {
 	if x != nil {
 		return x.Notes
+	}
+	return nil
+}
+
+func (x *DescribeTopicResponse) GetNearestCurves() []*MeasuredCurve {
+	if x != nil {
+		return x.NearestCurves
 	}
 	return nil
 }
@@ -1110,7 +1128,9 @@ type TopicCurve struct {
 	// That of its workload.
 	Verdict Verdict `protobuf:"varint,9,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
 	// When the study was published with its present content, in Unix seconds.
-	Published     int64 `protobuf:"varint,10,opt,name=published,proto3" json:"published,omitempty"`
+	Published int64 `protobuf:"varint,10,opt,name=published,proto3" json:"published,omitempty"`
+	// Its largest size with a parallel efficiency of at least 70%. Absent for the user's private runs.
+	Measured      *MeasuredCurve `protobuf:"bytes,11,opt,name=measured,proto3" json:"measured,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1213,6 +1233,13 @@ func (x *TopicCurve) GetPublished() int64 {
 		return x.Published
 	}
 	return 0
+}
+
+func (x *TopicCurve) GetMeasured() *MeasuredCurve {
+	if x != nil {
+		return x.Measured
+	}
+	return nil
 }
 
 type TopicCurvePoint struct {
@@ -1743,7 +1770,7 @@ var File_karasu_v1_commons_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\"-\n" +
+	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\x1a\x17karasu/v1/scaling.proto\"-\n" +
 	"\x13ListProgramsRequest\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\"\x8f\x01\n" +
 	"\x14ListProgramsResponse\x123\n" +
@@ -1755,10 +1782,12 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\rorganisations\x18\x02 \x01(\rR\rorganisations\x12\x1c\n" +
 	"\tworkloads\x18\x03 \x01(\rR\tworkloads\x12#\n" +
 	"\rown_workloads\x18\x04 \x01(\rR\fownWorkloads\x12\x16\n" +
-	"\x06topics\x18\x05 \x03(\tR\x06topics\"N\n" +
+	"\x06topics\x18\x05 \x03(\tR\x06topics\"o\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12 \n" +
-	"\vcontributor\x18\x02 \x01(\tR\vcontributor\"\xac\x05\n" +
+	"\vcontributor\x18\x02 \x01(\tR\vcontributor\x12\x1f\n" +
+	"\vinput_bytes\x18\x03 \x01(\x01R\n" +
+	"inputBytes\"\xed\x05\n" +
 	"\x15DescribeTopicResponse\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12$\n" +
@@ -1775,7 +1804,8 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\bprograms\x18\f \x03(\v2\x18.karasu.v1.PooledProgramR\bprograms\x12%\n" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
 	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\x12\x14\n" +
-	"\x05notes\x18\x0f \x03(\tR\x05notes\"\x80\x05\n" +
+	"\x05notes\x18\x0f \x03(\tR\x05notes\x12?\n" +
+	"\x0enearest_curves\x18\x10 \x03(\v2\x18.karasu.v1.MeasuredCurveR\rnearestCurves\"\x80\x05\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
@@ -1830,7 +1860,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x14model_only_workloads\x18\x05 \x01(\rR\x12modelOnlyWorkloads\x12\x12\n" +
 	"\x04runs\x18\x06 \x01(\rR\x04runs\x12,\n" +
 	"\averdict\x18\a \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\x12\x1c\n" +
-	"\tpublished\x18\b \x01(\x03R\tpublished\"\xe9\x02\n" +
+	"\tpublished\x18\b \x01(\x03R\tpublished\"\x9f\x03\n" +
 	"\n" +
 	"TopicCurve\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
@@ -1844,7 +1874,8 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\aprogram\x18\b \x01(\tR\aprogram\x12,\n" +
 	"\averdict\x18\t \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\x12\x1c\n" +
 	"\tpublished\x18\n" +
-	" \x01(\x03R\tpublished\"\x91\x01\n" +
+	" \x01(\x03R\tpublished\x124\n" +
+	"\bmeasured\x18\v \x01(\v2\x18.karasu.v1.MeasuredCurveR\bmeasured\"\x91\x01\n" +
 	"\x0fTopicCurvePoint\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05vcpus\x18\x02 \x01(\x01R\x05vcpus\x12)\n" +
@@ -1930,6 +1961,7 @@ var file_karasu_v1_commons_proto_goTypes = []any{
 	(*ImportRecordsRequest)(nil),  // 18: karasu.v1.ImportRecordsRequest
 	(*ImportRecordsResponse)(nil), // 19: karasu.v1.ImportRecordsResponse
 	(*ImportedRecords)(nil),       // 20: karasu.v1.ImportedRecords
+	(*MeasuredCurve)(nil),         // 21: karasu.v1.MeasuredCurve
 }
 var file_karasu_v1_commons_proto_depIdxs = []int32{
 	3,  // 0: karasu.v1.ListProgramsResponse.programs:type_name -> karasu.v1.KnownProgram
@@ -1939,28 +1971,30 @@ var file_karasu_v1_commons_proto_depIdxs = []int32{
 	15, // 4: karasu.v1.DescribeTopicResponse.failures:type_name -> karasu.v1.TopicFailure
 	6,  // 5: karasu.v1.DescribeTopicResponse.programs:type_name -> karasu.v1.PooledProgram
 	10, // 6: karasu.v1.DescribeTopicResponse.infrastructures:type_name -> karasu.v1.SizingInfrastructure
-	9,  // 7: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
-	12, // 8: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
-	0,  // 9: karasu.v1.PooledProgram.own_verdict:type_name -> karasu.v1.Verdict
-	8,  // 10: karasu.v1.PooledProgram.outliers:type_name -> karasu.v1.OutlyingWorkload
-	7,  // 11: karasu.v1.PooledProgram.gpus:type_name -> karasu.v1.PooledGpu
-	0,  // 12: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
-	13, // 13: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
-	0,  // 14: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
-	20, // 15: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
-	4,  // 16: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
-	16, // 17: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
-	18, // 18: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
-	1,  // 19: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
-	5,  // 20: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
-	17, // 21: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
-	19, // 22: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
-	2,  // 23: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
-	20, // [20:24] is the sub-list for method output_type
-	16, // [16:20] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	21, // 7: karasu.v1.DescribeTopicResponse.nearest_curves:type_name -> karasu.v1.MeasuredCurve
+	9,  // 8: karasu.v1.PooledProgram.curve:type_name -> karasu.v1.PooledPoint
+	12, // 9: karasu.v1.PooledProgram.own_curves:type_name -> karasu.v1.TopicCurve
+	0,  // 10: karasu.v1.PooledProgram.own_verdict:type_name -> karasu.v1.Verdict
+	8,  // 11: karasu.v1.PooledProgram.outliers:type_name -> karasu.v1.OutlyingWorkload
+	7,  // 12: karasu.v1.PooledProgram.gpus:type_name -> karasu.v1.PooledGpu
+	0,  // 13: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
+	13, // 14: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
+	0,  // 15: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
+	21, // 16: karasu.v1.TopicCurve.measured:type_name -> karasu.v1.MeasuredCurve
+	20, // 17: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
+	4,  // 18: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
+	16, // 19: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
+	18, // 20: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
+	1,  // 21: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
+	5,  // 22: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
+	17, // 23: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
+	19, // 24: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
+	2,  // 25: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
+	22, // [22:26] is the sub-list for method output_type
+	18, // [18:22] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_commons_proto_init() }
@@ -1968,6 +2002,7 @@ func file_karasu_v1_commons_proto_init() {
 	if File_karasu_v1_commons_proto != nil {
 		return
 	}
+	file_karasu_v1_scaling_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

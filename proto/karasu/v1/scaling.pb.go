@@ -36,8 +36,10 @@ type Scaling struct {
 	ChosenNodes uint32 `protobuf:"varint,4,opt,name=chosen_nodes,json=chosenNodes,proto3" json:"chosen_nodes,omitempty"`
 	// The number of other organisations that peers_speed_up is based on.
 	PeerOrganisations uint32 `protobuf:"varint,5,opt,name=peer_organisations,json=peerOrganisations,proto3" json:"peer_organisations,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Only in a study: up to three of the peers' curves of the program, those with the nearest input.
+	MeasuredCurves []*MeasuredCurve `protobuf:"bytes,6,rep,name=measured_curves,json=measuredCurves,proto3" json:"measured_curves,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Scaling) Reset() {
@@ -105,6 +107,144 @@ func (x *Scaling) GetPeerOrganisations() uint32 {
 	return 0
 }
 
+func (x *Scaling) GetMeasuredCurves() []*MeasuredCurve {
+	if x != nil {
+		return x.MeasuredCurves
+	}
+	return nil
+}
+
+// MeasuredCurve is what an organisation has published of one workload on one machine type. No model has changed its figures.
+type MeasuredCurve struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Self-declared.
+	Organisation   string `protobuf:"bytes,1,opt,name=organisation,proto3" json:"organisation,omitempty"`
+	OrganisationId string `protobuf:"bytes,2,opt,name=organisation_id,json=organisationId,proto3" json:"organisation_id,omitempty"`
+	// Of one node, or of one part of a node if the sizes count those.
+	Vcpus float64 `protobuf:"fixed64,3,opt,name=vcpus,proto3" json:"vcpus,omitempty"`
+	Gpus  uint32  `protobuf:"varint,4,opt,name=gpus,proto3" json:"gpus,omitempty"`
+	// As published, which is usually rounded to a power of two; 0 is unknown.
+	InputBytes float64 `protobuf:"fixed64,5,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	// The input rounds to the same power of two as that of the question, or to the next smaller one.
+	SimilarInput bool `protobuf:"varint,6,opt,name=similar_input,json=similarInput,proto3" json:"similar_input,omitempty"`
+	// The range of its sizes. Efficiency is relative to the smallest.
+	SmallestNodes uint32 `protobuf:"varint,7,opt,name=smallest_nodes,json=smallestNodes,proto3" json:"smallest_nodes,omitempty"`
+	LargestNodes  uint32 `protobuf:"varint,8,opt,name=largest_nodes,json=largestNodes,proto3" json:"largest_nodes,omitempty"`
+	// The largest size that reaches min_efficiency, and its parallel efficiency.
+	EfficientNodes uint32  `protobuf:"varint,9,opt,name=efficient_nodes,json=efficientNodes,proto3" json:"efficient_nodes,omitempty"`
+	Efficiency     float64 `protobuf:"fixed64,10,opt,name=efficiency,proto3" json:"efficiency,omitempty"`
+	MinEfficiency  float64 `protobuf:"fixed64,11,opt,name=min_efficiency,json=minEfficiency,proto3" json:"min_efficiency,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *MeasuredCurve) Reset() {
+	*x = MeasuredCurve{}
+	mi := &file_karasu_v1_scaling_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MeasuredCurve) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MeasuredCurve) ProtoMessage() {}
+
+func (x *MeasuredCurve) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_scaling_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MeasuredCurve.ProtoReflect.Descriptor instead.
+func (*MeasuredCurve) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_scaling_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *MeasuredCurve) GetOrganisation() string {
+	if x != nil {
+		return x.Organisation
+	}
+	return ""
+}
+
+func (x *MeasuredCurve) GetOrganisationId() string {
+	if x != nil {
+		return x.OrganisationId
+	}
+	return ""
+}
+
+func (x *MeasuredCurve) GetVcpus() float64 {
+	if x != nil {
+		return x.Vcpus
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetGpus() uint32 {
+	if x != nil {
+		return x.Gpus
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetInputBytes() float64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetSimilarInput() bool {
+	if x != nil {
+		return x.SimilarInput
+	}
+	return false
+}
+
+func (x *MeasuredCurve) GetSmallestNodes() uint32 {
+	if x != nil {
+		return x.SmallestNodes
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetLargestNodes() uint32 {
+	if x != nil {
+		return x.LargestNodes
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetEfficientNodes() uint32 {
+	if x != nil {
+		return x.EfficientNodes
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetEfficiency() float64 {
+	if x != nil {
+		return x.Efficiency
+	}
+	return 0
+}
+
+func (x *MeasuredCurve) GetMinEfficiency() float64 {
+	if x != nil {
+		return x.MinEfficiency
+	}
+	return 0
+}
+
 // ScalingSize is one size of a Scaling.
 type ScalingSize struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -129,7 +269,7 @@ type ScalingSize struct {
 
 func (x *ScalingSize) Reset() {
 	*x = ScalingSize{}
-	mi := &file_karasu_v1_scaling_proto_msgTypes[1]
+	mi := &file_karasu_v1_scaling_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -141,7 +281,7 @@ func (x *ScalingSize) String() string {
 func (*ScalingSize) ProtoMessage() {}
 
 func (x *ScalingSize) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_scaling_proto_msgTypes[1]
+	mi := &file_karasu_v1_scaling_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -154,7 +294,7 @@ func (x *ScalingSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScalingSize.ProtoReflect.Descriptor instead.
 func (*ScalingSize) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_scaling_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_scaling_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ScalingSize) GetNodes() uint32 {
@@ -224,13 +364,30 @@ var File_karasu_v1_scaling_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/scaling.proto\x12\tkarasu.v1\"\xd5\x01\n" +
+	"\x17karasu/v1/scaling.proto\x12\tkarasu.v1\"\x98\x02\n" +
 	"\aScaling\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12.\n" +
 	"\x06points\x18\x02 \x03(\v2\x16.karasu.v1.ScalingSizeR\x06points\x12%\n" +
 	"\x0emin_efficiency\x18\x03 \x01(\x01R\rminEfficiency\x12!\n" +
 	"\fchosen_nodes\x18\x04 \x01(\rR\vchosenNodes\x12-\n" +
-	"\x12peer_organisations\x18\x05 \x01(\rR\x11peerOrganisations\"\xe6\x02\n" +
+	"\x12peer_organisations\x18\x05 \x01(\rR\x11peerOrganisations\x12A\n" +
+	"\x0fmeasured_curves\x18\x06 \x03(\v2\x18.karasu.v1.MeasuredCurveR\x0emeasuredCurves\"\x88\x03\n" +
+	"\rMeasuredCurve\x12\"\n" +
+	"\forganisation\x18\x01 \x01(\tR\forganisation\x12'\n" +
+	"\x0forganisation_id\x18\x02 \x01(\tR\x0eorganisationId\x12\x14\n" +
+	"\x05vcpus\x18\x03 \x01(\x01R\x05vcpus\x12\x12\n" +
+	"\x04gpus\x18\x04 \x01(\rR\x04gpus\x12\x1f\n" +
+	"\vinput_bytes\x18\x05 \x01(\x01R\n" +
+	"inputBytes\x12#\n" +
+	"\rsimilar_input\x18\x06 \x01(\bR\fsimilarInput\x12%\n" +
+	"\x0esmallest_nodes\x18\a \x01(\rR\rsmallestNodes\x12#\n" +
+	"\rlargest_nodes\x18\b \x01(\rR\flargestNodes\x12'\n" +
+	"\x0fefficient_nodes\x18\t \x01(\rR\x0eefficientNodes\x12\x1e\n" +
+	"\n" +
+	"efficiency\x18\n" +
+	" \x01(\x01R\n" +
+	"efficiency\x12%\n" +
+	"\x0emin_efficiency\x18\v \x01(\x01R\rminEfficiency\"\xe6\x02\n" +
 	"\vScalingSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12'\n" +
@@ -261,18 +418,20 @@ func file_karasu_v1_scaling_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_scaling_proto_rawDescData
 }
 
-var file_karasu_v1_scaling_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_karasu_v1_scaling_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_karasu_v1_scaling_proto_goTypes = []any{
-	(*Scaling)(nil),     // 0: karasu.v1.Scaling
-	(*ScalingSize)(nil), // 1: karasu.v1.ScalingSize
+	(*Scaling)(nil),       // 0: karasu.v1.Scaling
+	(*MeasuredCurve)(nil), // 1: karasu.v1.MeasuredCurve
+	(*ScalingSize)(nil),   // 2: karasu.v1.ScalingSize
 }
 var file_karasu_v1_scaling_proto_depIdxs = []int32{
-	1, // 0: karasu.v1.Scaling.points:type_name -> karasu.v1.ScalingSize
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 0: karasu.v1.Scaling.points:type_name -> karasu.v1.ScalingSize
+	1, // 1: karasu.v1.Scaling.measured_curves:type_name -> karasu.v1.MeasuredCurve
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_scaling_proto_init() }
@@ -280,14 +439,14 @@ func file_karasu_v1_scaling_proto_init() {
 	if File_karasu_v1_scaling_proto != nil {
 		return
 	}
-	file_karasu_v1_scaling_proto_msgTypes[1].OneofWrappers = []any{}
+	file_karasu_v1_scaling_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_scaling_proto_rawDesc), len(file_karasu_v1_scaling_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
