@@ -14,7 +14,7 @@ func (a *App) newMetrics() (api.Observer, error) {
 	}
 	monitor := &health.Monitor{
 		Version: a.options.Version, Config: a.config, DB: a.private, Commons: a.commons, Signer: a.signer, Network: a.network, Exchange: a.exchange,
-		Importer: a.importer, Tuning: a.tuning, Elastic: a.elastic, Hold: a.hold, Watchdog: &a.watchdog, Credentials: a.credentials,
+		Importer: a.importer, Tuning: a.tuning, Elastic: a.elastic, Sharing: a.sharing, Hold: a.hold, Watchdog: &a.watchdog, Credentials: a.credentials,
 	}
 	m, err := metrics.New(monitor.Source())
 	if err != nil {

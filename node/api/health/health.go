@@ -34,6 +34,7 @@ type Monitor struct {
 	Importer *importer.Importer
 	Tuning   *tuning.Service
 	Elastic  *elastic.Service
+	Sharing  *sharing.Service
 	Hold     *sharing.Hold
 	Watchdog *watchdog.Watchdog
 	// Credentials lists the tokens and certificates that expire.

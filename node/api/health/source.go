@@ -72,6 +72,9 @@ func (m *Monitor) Source() metrics.Source {
 			if out.Runs, err = m.DB.CountRuns(ctx); err != nil {
 				return out, err
 			}
+			if out.Unapproved, err = m.Sharing.CountUnapproved(ctx); err != nil {
+				return out, err
+			}
 			if out.Bytes["private"], err = m.DB.DiskBytes(); err != nil {
 				return out, err
 			}

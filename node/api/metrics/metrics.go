@@ -62,13 +62,13 @@ func (m *Metrics) Request(procedure, code string, took time.Duration) {
 type reader struct {
 	source Source
 
-	recordsIn, recordsOut, rejected *prometheus.Desc
-	syncBytes, syncRounds, syncs    *prometheus.Desc
-	lastSync, topics, greylisted    *prometheus.Desc
-	connected, unreachable, mesh    *prometheus.Desc
-	dropped, refused                *prometheus.Desc
-	storeBytes, records, runs       *prometheus.Desc
-	training, reports, decisions    *prometheus.Desc
+	recordsIn, recordsOut, rejected       *prometheus.Desc
+	syncBytes, syncRounds, syncs          *prometheus.Desc
+	lastSync, topics, greylisted          *prometheus.Desc
+	connected, unreachable, mesh          *prometheus.Desc
+	dropped, refused                      *prometheus.Desc
+	storeBytes, records, runs, unapproved *prometheus.Desc
+	training, reports, decisions          *prometheus.Desc
 }
 
 func newReader(s Source) *reader {
@@ -100,6 +100,7 @@ func newReader(s Source) *reader {
 		storeBytes: desc("store_bytes", "Database size on disk.", "database"),
 		records:    desc("records_held", "Records in the commons, in any state."),
 		runs:       desc("private_runs", "Runs in the private database."),
+		unapproved: desc("jobs_awaiting_approval", "Jobs that are not published until the operator approves them."),
 	}
 }
 
@@ -107,7 +108,7 @@ func newReader(s Source) *reader {
 func (r *reader) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		r.recordsIn, r.recordsOut, r.rejected, r.syncBytes, r.syncRounds, r.syncs, r.lastSync, r.topics, r.greylisted,
-		r.connected, r.unreachable, r.mesh, r.dropped, r.refused, r.storeBytes, r.records, r.runs,
+		r.connected, r.unreachable, r.mesh, r.dropped, r.refused, r.storeBytes, r.records, r.runs, r.unapproved,
 		r.training, r.reports, r.decisions,
 	} {
 		out <- d
@@ -158,6 +159,7 @@ func (r *reader) Collect(out chan<- prometheus.Metric) {
 	}
 	gauge(r.records, float64(s.Records))
 	gauge(r.runs, float64(s.Runs))
+	gauge(r.unapproved, float64(s.Unapproved))
 	for _, name := range slices.Sorted(maps.Keys(s.Bytes)) {
 		gauge(r.storeBytes, float64(s.Bytes[name]), name)
 	}

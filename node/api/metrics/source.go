@@ -70,4 +70,6 @@ type Stores struct {
 	Records int
 	// Runs in the private database.
 	Runs int
+	// Unapproved are the jobs that wait for the operator's approval.
+	Unapproved int
 }

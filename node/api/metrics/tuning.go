@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"maps"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/karasu-project/karasu/node/report"
@@ -49,6 +51,13 @@ func sendSavings(out chan<- prometheus.Metric, prefix string, labels prometheus.
 	gauge("saved_margin_usd", "Half the width of the saving's 90% interval.", s.GetMarginUsd())
 	gauge("saved_usd", "Cost on the baseline at equal input, minus actual cost.", s.GetSavedUsd())
 	gauge("cost_usd", "Cost of tuned runs, including trials and failures.", s.GetCostUsd())
+	for _, h := range s.GetHours() {
+		inUnit := prometheus.Labels{"unit": h.GetCostUnit()}
+		maps.Copy(inUnit, labels)
+		sendGauge(out, prefix+"saved_margin_hours", "Half the width of the 90% interval of the saving in hours.", inUnit, h.GetMargin())
+		sendGauge(out, prefix+"saved_hours", "Saving of the runs without a price, in core, GPU or billing hours.", inUnit, h.GetSaved())
+		sendGauge(out, prefix+"cost_hours", "Cost of the tuned runs without a price, in core, GPU or billing hours.", inUnit, h.GetCost())
+	}
 	gauge("runs", "Finished runs under tuning.", float64(s.GetRuns()))
 	gauge("trials", "Runs on an untried size.", float64(s.GetTrials()))
 	gauge("failures", "Failed runs, and cancelled, killed or unreported ones on a tuned size.", float64(s.GetFailures()))
