@@ -38,9 +38,16 @@ func VersionBegins(number int, evidence string) string {
 }
 
 // WhyUnpublished returns the one reason for which a job, or a part of it, is not published, with the command that
-// removes it. state and reasons are those of [karasuv1.JobSharing]. It returns "" if nothing holds the job back.
-func WhyUnpublished(job, state string, reasons []string) string {
+// removes it. state and reasons are those of [karasuv1.JobSharing]. operatorJob is empty except for a site's user,
+// to whose operator it is the job's name. It returns "" if nothing holds the job back.
+func WhyUnpublished(job, operatorJob, state string, reasons []string) string {
 	switch {
+	case operatorJob != "" && state == "retracted":
+		return "only the site's operator can undo that"
+	case operatorJob != "" && state == "unapproved" && len(reasons) > 0:
+		return reasons[0] + "; to publish it, " + AskOperatorToApprove(operatorJob)
+	case operatorJob != "" && state == "unapproved":
+		return "to publish it, " + AskOperatorToApprove(operatorJob)
 	case state == "retracted":
 		return "you retracted it; to undo that: karasu share retract --undo --job " + terminal.ShellWord(job)
 	case len(reasons) > 0:

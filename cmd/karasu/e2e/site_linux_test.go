@@ -192,6 +192,13 @@ func TestLifeAtASite(t *testing.T) {
 	seen := ada.types("recommend --algorithm gromacs --json", "", 0, "own history")
 	seen += ada.types(study+command, "", 0, "Result: 4xnode", "ready for peers")
 	seen += ada.types(study+" --restart"+command, "", 0, "version 2 begins", "Result: 4xnode")
+	operator.types("share publish", "", 0)
+	seen += ada.types("topics show gromacs", "", 0, "2 workloads from 1 organisation")
+	described := ada.types("topics show gromacs --json", "", 0, `"workload": "md"`)
+	if strings.Contains(described, "9020") || strings.Count(described, `"workload": "md"`) != 1 {
+		t.Errorf("ada sees a private curve other than her own:\n%s", described)
+	}
+	seen += described
 	seen += ada.types("status", "", 0, "user          ada", "6 of 1 workload")
 	seen += ada.types("recommend --job md", "", 0, "4xnode")
 	seen += ada.types("predict --job md --nodes 4", "", 0, "3 runs of this job")
@@ -224,6 +231,10 @@ func TestLifeAtASite(t *testing.T) {
 	const approve = "share approve --job user:ada/flat"
 	ada.types("import csv -", curveTable("flat", "hpc", "node", func(float64) float64 { return 600 }), 0,
 		"The runs of flat are in doubt", "ask the site's operator to run: karasu "+approve)
+	shown := ada.types("jobs show flat", "", 0, "its runs are in doubt", "ask the site's operator to run: karasu "+approve)
+	if strings.Count(shown, "share approve") != 1 {
+		t.Errorf("ada is told to approve her own job:\n%s", shown)
+	}
 	ada.types(approve+" --yes", "", 1, "ask the site's operator")
 	bob.types(firstAnswer, "", 0, before)
 	operator.types(approve+" --yes", "", 0)

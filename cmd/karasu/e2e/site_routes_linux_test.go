@@ -51,6 +51,7 @@ var (
 	}
 	userReads = []userRequest{
 		{"Status", `{}`}, {"ListClusters", `{}`}, {"ListTopics", `{}`}, {"ListSearches", `{}`}, {"ListTunings", `{}`},
+		{"ListPrograms", `{}`}, {"DescribeTopic", `{"topic":"kmeans"}`},
 		{"ListWorkloads", `{}`}, {"ListWorkloads", `{"unmatched":true}`},
 		{"ListDoubts", `{}`}, {"ListDoubts", `{"jobs":["$JOB"]}`}, {"ConfirmRuns", `{"job":"$JOB"}`},
 		{"ListRuns", namesJob}, {"ListRuns", `{"id":"$ID"}`},
@@ -75,7 +76,7 @@ var (
 const deniedToUsers = `AdoptJob AnalyzeFleet AnalyzeJob ApplyRules AdviseCheckpoint CompareCheckpoints SimulateCheckpoints FollowCheckpoint
 	PlanElasticJob AmendElasticJob GetElasticJob ListElasticJobs ReportElastic FinishElasticJob ListPeers ResetPeers Diagnose ListMembers
 	ChangeMembers AnnounceOrganisation ReloadDelegation RetractShare PreviewShare ListAudit ListRecords GetRecord Backup PreviewApproval
-	ApproveJobs RevokeApproval DescribeTopic ExportRecords ImportRecords ListPrograms ListIgnored Ignore ListFamilySpeeds CreateInvitation
+	ApproveJobs RevokeApproval ExportRecords ImportRecords ListIgnored Ignore ListFamilySpeeds CreateInvitation
 	ListInvitations RevokeInvitation ApplyCircle ResumeSharing PruneRuns PublishPending ListJobSharing CreateToken ListTokens RevokeToken
 	BeginDeparture CancelDeparture`
 

@@ -138,7 +138,7 @@ func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[strin
 	doubts, err := s.findingsIn(ctx, workloads)
 	for _, f := range doubts.open() {
 		if j := jobs[f.workload.Job]; j.GetState() != stateRetracted {
-			j.State, j.Reasons = stateUnapproved, append(j.Reasons, reasonDoubtful(f))
+			j.State, j.Reasons = stateUnapproved, append(j.Reasons, reasonDoubtful(ctx, f))
 		}
 	}
 	return jobs, err

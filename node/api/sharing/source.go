@@ -28,8 +28,13 @@ func reasonUnlabelled(job string) string {
 	return "it lacks labels or a machine type; add them with " + report.LabelCommand(job)
 }
 
-func reasonDoubtful(f finding) string {
-	return fmt.Sprintf("its runs are in doubt (%s); see karasu share approve --job %s", f.Finding, terminal.ShellWord(f.workload.Job))
+// reasonDoubtful names the command that ends a doubt only to the operator, who alone can run it.
+func reasonDoubtful(ctx context.Context, f finding) string {
+	reason := fmt.Sprintf("its runs are in doubt (%s)", f.Finding)
+	if users.From(ctx) != users.Operator {
+		return reason
+	}
+	return reason + "; see karasu share approve --job " + terminal.ShellWord(f.workload.Job)
 }
 
 // errRunsChanged ends an update whose runs are no longer those that were checked.
@@ -111,7 +116,7 @@ func (s *Service) sourceResuming(ctx context.Context, resumed string, approved [
 		case wouldEraseStudy:
 			out.withhold(w, reasonRecovered)
 		case open[w.Identity()] != nil:
-			out.withhold(w, reasonDoubtful(open[w.Identity()][0]))
+			out.withhold(w, reasonDoubtful(ctx, open[w.Identity()][0]))
 			kept, err := s.keptRuns(ctx, open[w.Identity()], published)
 			if err != nil {
 				return nil, err

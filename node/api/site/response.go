@@ -75,6 +75,10 @@ func (c *call) rename(m protoreflect.Message) error {
 	switch m := m.Interface().(type) {
 	case *karasuv1.Doubt:
 		m.OperatorJob = m.GetJob()
+	case *karasuv1.JobDetails:
+		m.OperatorJob = m.GetJob()
+	case *karasuv1.PooledProgram:
+		c.omitColleagues(m)
 	case *karasuv1.Weight:
 		if isOfSite := m.GetAuthor() == ""; isOfSite && !c.user.Owns(m.GetWorkload()) {
 			m.Workload = "" // it may be the name of a colleague's job
@@ -94,4 +98,13 @@ func (c *call) rename(m protoreflect.Message) error {
 		return c.user.Reword(text)
 	})
 	return nil
+}
+
+// omitColleagues removes the private curves and the names of the site's other jobs from a program's description.
+func (c *call) omitColleagues(p *karasuv1.PooledProgram) {
+	p.OwnCurves = slices.DeleteFunc(p.GetOwnCurves(), func(curve *karasuv1.TopicCurve) bool { return !c.user.Owns(curve.GetWorkload()) })
+	p.Outliers = slices.DeleteFunc(p.GetOutliers(), func(o *karasuv1.OutlyingWorkload) bool {
+		isOfSite := o.GetOrganisationId() == ""
+		return isOfSite && !c.user.Owns(o.GetWorkload())
+	})
 }

@@ -200,7 +200,11 @@ func (im *executionImport) printJobs(w *bytes.Buffer, r executionsResult) {
 	if len(jobs) > 0 && !r.DryRun {
 		fmt.Fprintf(w, "%s of %s.\n", report.Counted(len(runs), "run"), report.Counted(len(jobs), "job"))
 		if len(automatic) > 0 && !im.a.PublishesNothing() {
-			fmt.Fprintf(w, "%s inferred labels. Such jobs are published only after karasu share approve.\n", report.Plural(len(automatic), "job has", "jobs have"))
+			approval := "karasu share approve"
+			if im.a.IsSiteUser() {
+				approval = "the site's operator has approved them"
+			}
+			fmt.Fprintf(w, "%s inferred labels. Such jobs are published only after %s.\n", report.Plural(len(automatic), "job has", "jobs have"), approval)
 		}
 	}
 	if im.unmapped > 0 {

@@ -70,7 +70,7 @@ func printDetails(w *bytes.Buffer, d *karasuv1.JobDetails, homePublishes bool) {
 
 func describePublication(d *karasuv1.JobDetails) string {
 	state := cmp.Or(d.GetPublication(), "none")
-	if reason := report.WhyUnpublished(d.GetJob(), state, d.GetPublicationReasons()); reason != "" {
+	if reason := report.WhyUnpublished(d.GetJob(), d.GetOperatorJob(), state, d.GetPublicationReasons()); reason != "" {
 		return state + "; " + reason
 	}
 	if state == "withheld" && !slices.ContainsFunc(d.GetWorkloads(), hasCurrentRuns) {

@@ -46,7 +46,7 @@ func (c searchRunCmd) askToPublish(a *cmdutil.App) (publication, error) {
 }
 
 func (p publication) describe(job string) string {
-	switch reason := report.WhyUnpublished(job, p.State, p.Reasons); {
+	switch reason := report.WhyUnpublished(job, p.OperatorJob, p.State, p.Reasons); {
 	case p.State == "published" && p.Peers > 0:
 		return "The job's summary is published, with " + report.Counted(p.Peers, "peer") + " connected."
 	case p.State == "published":
