@@ -356,7 +356,7 @@ type DescribeTopicResponse struct {
 	Infrastructures []*SizingInfrastructure `protobuf:"bytes,14,rep,name=infrastructures,proto3" json:"infrastructures,omitempty"`
 	// Up to 10 remarks, each on a name that several of the organisations use, whether they are listed or not.
 	Notes []string `protobuf:"bytes,15,rep,name=notes,proto3" json:"notes,omitempty"`
-	// If the request has an input: up to three curves of the first program, those with the nearest input.
+	// Up to three curves of the first program, those with the nearest input.
 	NearestCurves []*MeasuredCurve `protobuf:"bytes,16,rep,name=nearest_curves,json=nearestCurves,proto3" json:"nearest_curves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -352,6 +352,8 @@ type TrialTerms struct {
 	Repeats uint32 `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	// It takes the place of max_cost_usd in a search without prices. 0 is no limit.
 	MaxCoreHours float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
+	// A study that would end with two runs repeats its result, because publication needs a third.
+	RepeatsForPublication bool `protobuf:"varint,122,opt,name=repeats_for_publication,json=repeatsForPublication,proto3" json:"repeats_for_publication,omitempty"`
 	// Absent unless Slurm has just shown its weights. The job then keeps the rates that it has.
 	Billing       *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -533,6 +535,13 @@ func (x *TrialTerms) GetMaxCoreHours() float64 {
 		return x.MaxCoreHours
 	}
 	return 0
+}
+
+func (x *TrialTerms) GetRepeatsForPublication() bool {
+	if x != nil {
+		return x.RepeatsForPublication
+	}
+	return false
 }
 
 func (x *TrialTerms) GetBilling() *BillingRates {
@@ -1715,7 +1724,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
 	"\n" +
 	"short_plan\x18\x02 \x01(\fR\tshortPlan\x12)\n" +
-	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\xda\a\n" +
+	"\x10measured_command\x18\x03 \x01(\fR\x0fmeasuredCommand\"\x92\b\n" +
 	"\n" +
 	"TrialTerms\x12\x19\n" +
 	"\bmax_runs\x18\x01 \x01(\rR\amaxRuns\x12\x19\n" +
@@ -1740,7 +1749,8 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x06usages\x18p \x03(\v2\x18.karasu.v1.ResourceUsageR\x06usages\x12+\n" +
 	"\x12script_has_no_size\x18q \x01(\bR\x0fscriptHasNoSize\x12\x18\n" +
 	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
-	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x122\n" +
+	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x126\n" +
+	"\x17repeats_for_publication\x18z \x01(\bR\x15repeatsForPublication\x122\n" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abillingB\n" +
 	"\n" +
 	"\b_outline\"R\n" +
