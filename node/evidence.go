@@ -17,7 +17,7 @@ func (a *App) openEvidence() (*ignored.Service, error) {
 	return ignored.Open(ignored.Options{
 		File: a.home.IgnoredFile(), Commons: a.commons, Self: a.signer.Writer, OrganisationOf: a.circle.OrganisationOf, Refetch: a.exchange.Reconsider,
 		Hubs: ignored.HubOptions{
-			File: a.home.HubExclusionsFile(), Follows: a.config.FollowsHubs(), HasJoined: a.network.HasJoined,
+			File: a.home.HubExclusionsFile(), Follows: a.config.Network.FollowHubs, HasJoined: a.network.HasJoined,
 			IsHub: a.config.Network.Role == p2p.Hub, MaxAnnounced: p2p.MaxExclusions, Announce: a.network.AnnounceExclusions,
 		},
 		IsUser: a.isUser, UsersChanged: func(ctx context.Context) error { return a.sharing.UsersChanged(ctx) },

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"context"
 	"net"
 	"time"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api/departure"
 	"github.com/karasu-project/karasu/node/api/members"
+	"github.com/karasu-project/karasu/node/api/transfer"
 	"github.com/karasu-project/karasu/node/production/tuning"
 )
 
@@ -28,3 +31,14 @@ func (a *App) Circle() *members.Service { return &a.members }
 
 // MetricsAddr is where metrics are served.
 func (a *App) MetricsAddr() net.Addr { return a.metrics.Addr() }
+
+// Ask does with the network what a question about a topic does.
+func (a *App) Ask(ctx context.Context, t model.Topic) { a.follower.Join(ctx, t) }
+
+// Transfer returns what the API serves for record files.
+func (a *App) Transfer() transfer.Service {
+	return transfer.Service{
+		Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active,
+		NeverLeft: a.publication.NeverLeft, AwaitPublication: a.sharing.PublishDue,
+	}
+}

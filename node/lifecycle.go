@@ -42,6 +42,7 @@ func (a *App) Start(ctx context.Context) error {
 	a.run(background, a.sharing.Run)
 	a.run(background, a.arrivals.Run)
 	a.run(background, a.departures.Run)
+	a.run(background, a.publication.RetractAtFormerNeighbours)
 	a.run(background, a.sweepLoop)
 	a.run(background, a.Runs().PruneLoop)
 	a.run(background, a.importer.Run)

@@ -9,6 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/api/invite"
 	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/api/publication"
 	"github.com/karasu-project/karasu/node/network/boundary"
@@ -43,6 +44,7 @@ func (a *App) openNetwork(ctx context.Context, key crypto.PrivKey, grant *member
 		SyncInterval: time.Duration(a.config.Network.SyncInterval), Logger: a.logger, Tap: a.options.Tap, Leaving: a.publication.Leaving,
 		Held: a.hold.Active, Superseded: a.members.RecallRemovals, AnnounceOwnOnly: a.config.AnnouncesOwnOnly(),
 		Receipts: a.commons, Forwards: a.network.Forwards, Outside: a.network.Outside, Now: a.commons.Now, Received: a.arrivals.Note,
+		ForwardsImported: networking.Role == p2p.Hub, ImportsAnyTopic: a.config.Network.KeepsUsedOnly(), ApplyControl: a.members.ApplyControl,
 		Quotas:   exchange.Quotas{TotalBytes: int64(a.config.Network.MaxCommons), Authors: a.config.Network.MaxOrganisations},
 		Returned: func(records []*commons.Record) error { return a.sharing.NoteReturned(records) },
 	}
@@ -63,6 +65,7 @@ func (a *App) openNetwork(ctx context.Context, key crypto.PrivKey, grant *member
 		return err
 	}
 	a.network.ShareExclusions(a.evidence.Announced, a.evidence.Follow)
+	a.network.KeepApartBy(a.exchange.LeaveUndisclosed)
 	a.network.RelyOn(a.exchange.StoresAll)
 	a.network.ScoreBy(func(id peer.ID) float64 {
 		if a.exchange.Greylisted(id) {
@@ -82,6 +85,7 @@ func (a *App) networkConfig() (p2p.Config, error) {
 	}
 	c.Version, c.GoodPeersPath, c.Hubs = a.options.Version, a.home.PeersFile(), a.home.Hubs()
 	c.BoundaryDir, c.CircleHubsPath = a.home.DataDir, a.home.CircleHubsFile()
+	c.Awaited = c.Awaited || invite.HasInvited(a.home, c.Circle)
 	if a.config.Isolated() {
 		c.GoodPeersPath = "" // it would dial the peers of a community that it has left
 	}

@@ -57,7 +57,7 @@ type Config struct {
 type NetworkConfig struct {
 	// Role is what the node does for others.
 	Role p2p.Role `toml:"role"`
-	// Listen has multiaddrs; every one has to work. Empty only with relays, or in a personal home.
+	// Listen has multiaddrs; every one has to work. The default applies only as [Config.P2P] says.
 	Listen []string `toml:"listen"`
 	// PinsDefaultPort is true if config.toml spells out the default of Listen. [Load] sets it.
 	PinsDefaultPort bool `toml:"-"`
@@ -69,8 +69,8 @@ type NetworkConfig struct {
 	// Bootstrap has multiaddrs with a peer id, such as /dns4/karasu.example.org/tcp/4747/p2p/12D3...,
 	// and names of communities, such as karasu.example.org.
 	Bootstrap []string `toml:"bootstrap"`
-	// FollowHubs applies the exclusions of the hubs in Bootstrap and Relays. It is nil, and counts as false, until that has been decided.
-	FollowHubs *bool `toml:"follow_hubs"`
+	// FollowHubs applies the exclusions of the hubs in Bootstrap and Relays.
+	FollowHubs bool `toml:"follow_hubs"`
 	// Relays are hubs, as in Bootstrap, through which others reach this node.
 	Relays []string `toml:"relays"`
 	MDNS   bool     `toml:"mdns"`
@@ -224,8 +224,8 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return err
 }
 
-// DefaultListen is where a daemon listens unless told otherwise: a fixed port, so
-// that others can be told where to find it.
+// DefaultListen is where a daemon listens that others need to reach: a fixed port, so
+// that they can be told where to find it.
 func DefaultListen() []string {
 	return []string{"/ip4/0.0.0.0/tcp/4747", "/ip4/0.0.0.0/udp/4747/quic-v1"}
 }
@@ -237,7 +237,7 @@ func Default(organisation string) Config {
 		Organisation: organisation,
 		Daemon:       DaemonConfig{IdleExit: Duration(DefaultIdleExit)},
 		Network: NetworkConfig{
-			Role: p2p.Leaf, Listen: DefaultListen(), MDNS: true, DHT: true, AnnounceTopics: true,
+			Role: p2p.Leaf, Listen: DefaultListen(), FollowHubs: true, MDNS: true, DHT: true, AnnounceTopics: true,
 			Subscribe: []string{"*/*/*"}, SyncInterval: Duration(exchange.DefaultSyncInterval),
 		},
 		Share: ShareConfig{Policy: policy.Mode, MinimumRuns: policy.MinimumRuns, ValidFor: Duration(policy.ValidFor), BatchInterval: Duration(policy.BatchInterval)},
@@ -302,9 +302,6 @@ func declinedKeys(raw []byte) (declined []string, err error) {
 func (c Config) Validate() error {
 	if err := c.validateOwner(); err != nil {
 		return err
-	}
-	if len(c.Network.Listen) == 0 && len(c.Network.Relays)+len(c.Network.Bootstrap) == 0 && !c.Daemon.OnDemand {
-		return errors.New("network.listen is empty; omit it for the default, or list a hub under network.relays")
 	}
 	if err := c.P2P().Validate(); err != nil {
 		return err
@@ -376,43 +373,6 @@ func validateListen(key, listen, example string) error {
 		return fmt.Errorf("%s must be a host and a port up to 65535, such as %s: %q", key, example, listen)
 	}
 	return nil
-}
-
-// P2P returns the settings of the libp2p host.
-func (c Config) P2P() p2p.Config {
-	n := c.Network
-	if c.Circle.PSKFile != "" && slices.Equal(n.Listen, DefaultListen()) {
-		n.Listen = n.Listen[:1] // a private network is TCP only
-	}
-	return p2p.Config{
-		Role: n.Role, Listen: n.Listen, DialOnly: len(n.Listen) == 0, Announce: n.Announce, Bootstrap: n.Bootstrap, Relays: n.Relays,
-		MDNS: n.MDNS, DHT: n.DHT, Allowlist: n.Allow, AnyPortIfTaken: c.Network.mayUseAnyPort(),
-		Limits: p2p.Limits{ExemptPrefixes: n.ExemptPrefixes},
-		Circle: c.Circle.Name, ListenIfAvailable: c.listenIPv6(),
-	}
-}
-
-// statesListen reports that the operator has chosen the listen addresses.
-func (n NetworkConfig) statesListen() bool {
-	return n.PinsDefaultPort || !slices.Equal(n.Listen, DefaultListen())
-}
-
-// listenIPv6 returns the IPv6 counterparts of [DefaultListen], if the node uses them.
-func (c Config) listenIPv6() []string {
-	if !c.Network.IPv6 || c.Network.statesListen() {
-		return nil
-	}
-	addresses := []string{"/ip6/::/tcp/4747"}
-	if c.Circle.PSKFile == "" { // a private network is TCP only
-		addresses = append(addresses, "/ip6/::/udp/4747/quic-v1")
-	}
-	return addresses
-}
-
-// mayUseAnyPort reports that nobody has chosen the node's port, and that nobody was told to dial it.
-func (n NetworkConfig) mayUseAnyPort() bool {
-	advertised := n.Role == p2p.Hub || len(n.Announce) > 0
-	return !n.statesListen() && !advertised
 }
 
 // Policy returns the validated sharing policy.

@@ -12,7 +12,6 @@ import (
 // decisions are the settings that Karasu has chosen for a home by itself. They are stored outside config.toml,
 // which belongs to the user and overrides them.
 type decisions struct {
-	FollowHubs   *bool `json:"follow_hubs,omitempty"`
 	ModelSpreads *bool `json:"model_spreads,omitempty"`
 	GPUModels    *bool `json:"gpu_models,omitempty"`
 	// KeepUsedIn has the entries of network.bootstrap of a large community. The decision ends when the home leaves it.
@@ -29,14 +28,6 @@ func (h Home) decide(change func(*decisions)) error {
 	}
 	change(&d)
 	return statefile.WriteJSON(h.decisionsFile(), d)
-}
-
-// FollowHubsByDefault makes the home apply its hubs' exclusions, unless config.toml sets network.follow_hubs.
-func (h Home) FollowHubsByDefault() error {
-	if err := h.decide(func(d *decisions) { d.FollowHubs = new(true) }); err != nil {
-		return fmt.Errorf("saving that the home follows its hubs: %w", err)
-	}
-	return nil
 }
 
 // KeepUsedByDefault makes the home store only the programs that it uses while it is a member of a community, unless
@@ -67,9 +58,6 @@ func (h Home) applyDecisions(c *Config) error {
 	var d decisions
 	if err := statefile.ReadJSON(h.decisionsFile(), &d); err != nil {
 		return err
-	}
-	if c.Network.FollowHubs == nil {
-		c.Network.FollowHubs = d.FollowHubs
 	}
 	if c.Network.Keep == "" && c.Network.Role != p2p.Hub && d.keepsUsedIn(c.Network.Bootstrap) {
 		c.Network.Keep, c.Network.KeepIsDefault = KeepUsed, true

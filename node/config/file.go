@@ -38,7 +38,7 @@ func PredictorSettings() []Setting {
 
 // configFile writes a configuration in which the defaults stand as comments.
 func configFile(organisation string, o InitOptions) string {
-	listen, bootstrap := "# listen = "+tomlList(DefaultListen()), "# bootstrap = []"
+	listen, bootstrap := "# Only a hub, or a home that others have joined, opens a port without this setting.\n# listen = "+tomlList(DefaultListen()), "# bootstrap = []"
 	if len(o.Listen) > 0 || o.Personal {
 		listen = "listen = " + tomlList(o.Listen)
 	} else {
@@ -47,9 +47,9 @@ func configFile(organisation string, o InitOptions) string {
 	if len(o.Bootstrap) > 0 {
 		bootstrap = "bootstrap = " + tomlList(o.Bootstrap)
 	}
-	discovery := "# mdns = true            # find peers on the local network\n# dht = true             # find peers through other peers"
+	discovery := "# mdns = true            # find your network's peers on the local one\n# dht = true             # find peers through other peers"
 	if o.Local || o.Personal {
-		discovery = "mdns = false             # find peers on the local network\ndht = false              # find peers through other peers"
+		discovery = "mdns = false             # find your network's peers on the local one\ndht = false              # find peers through other peers"
 	}
 	policy := `# policy = "both"            # off, summaries, models, both`
 	if o.Share != "" {
@@ -106,6 +106,7 @@ organisation = %q
 %s
 # relays = []            # hubs that relay connections to this node; default: the bootstrap hubs
 %s
+# follow_hubs = true     # ignore the records that your hubs exclude
 # allow = []             # allowlist of peer IDs; empty allows all
 # exempt_prefixes = []   # members' networks, e.g. "10.1.0.0/16": exempt from connection limits
 # announce_topics = true # advertise this node's topics; a hub advertises all that it stores

@@ -187,11 +187,6 @@ func (h Home) Init(organisation string, o InitOptions) error {
 	} else if _, err := h.Identity(); err != nil {
 		return err
 	}
-	if len(o.Bootstrap) > 0 {
-		if err := h.FollowHubsByDefault(); err != nil {
-			return err
-		}
-	}
 	if err := writeWhole(h.ConfigFile(), []byte(configFile(organisation, o))); err != nil {
 		return fmt.Errorf("write configuration: %w", err)
 	}

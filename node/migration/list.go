@@ -39,6 +39,7 @@ var steps = []step{
 	{name: "search results", needsServices: true, run: (*Migrator).storeResults},
 	{name: "ledgers", needsServices: true, run: (*Migrator).convertLedgers},
 	{name: "approvals", needsServices: true, run: (*Migrator).noteApprovedRuns},
+	{name: "neighbours", run: (*Migrator).partFromNeighbours},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.

@@ -14,18 +14,25 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/libp2p/go-libp2p/core/peer"
+
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
 
 // Options are the dependencies of a [Migrator]. All but Progress are required.
 type Options struct {
 	Home    config.Home
+	Config  config.Config
 	Catalog *catalog.Catalog
+	Commons *commons.DB
+	// Organisation is the one for which the home signs.
+	Organisation peer.ID
 	// Version is that of the running program.
 	Version string
 	// Backup writes a backup of the home.

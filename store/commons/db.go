@@ -53,6 +53,7 @@ const (
 const (
 	flagOwn       = 1 << iota
 	flagConfirmed // see [DB.Confirm]
+	flagImported  // see [DB.PutImported]
 )
 
 // maxBatch is the maximum total size, in bytes, of the records written in one transaction.
@@ -139,7 +140,7 @@ func (d *DB) load(progress func(fraction float64)) error {
 				progress(float64(firstByte) / (math.MaxUint8 + 1))
 			}
 			m := metaOf(r, own)
-			m.confirmed = value[0]&flagConfirmed != 0
+			m.confirmed, m.imported = value[0]&flagConfirmed != 0, value[0]&flagImported != 0
 			held := loaded.place(m)
 			if others := d.slots[m.slot]; len(others) > 0 {
 				held, _ = merge(others, held[0])
@@ -223,6 +224,10 @@ func (d *DB) Put(ctx context.Context, r *Record, isOwn bool) (Outcome, error) {
 // disk less often. If it fails, it returns the error along with the outcomes of the records processed so
 // far.
 func (d *DB) PutAll(ctx context.Context, records []*Record, isOwn bool) ([]Outcome, error) {
+	return d.putAll(ctx, records, origin{own: isOwn})
+}
+
+func (d *DB) putAll(ctx context.Context, records []*Record, from origin) ([]Outcome, error) {
 	var done []Outcome
 	for len(done) < len(records) {
 		if err := ctx.Err(); err != nil {
@@ -242,7 +247,7 @@ func (d *DB) PutAll(ctx context.Context, records []*Record, isOwn bool) ([]Outco
 		if n == 0 {
 			return done, unacceptable
 		}
-		outcomes, err := d.put(records[len(done):len(done)+n], isOwn, now)
+		outcomes, err := d.put(records[len(done):len(done)+n], from, now)
 		if err != nil {
 			return done, err
 		}
@@ -252,7 +257,7 @@ func (d *DB) PutAll(ctx context.Context, records []*Record, isOwn bool) ([]Outco
 }
 
 // put stores records in one atomic transaction.
-func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error) {
+func (d *DB) put(records []*Record, from origin, now time.Time) ([]Outcome, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var (
@@ -265,7 +270,8 @@ func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error
 		clear(next)
 		clear(floors)
 		for _, r := range records {
-			m := metaOf(r, isOwn)
+			m := metaOf(r, from.own)
+			m.imported = from.imported
 			if d.ended(m) || d.blocked(m) {
 				outcomes = append(outcomes, Stale)
 				continue
@@ -275,7 +281,7 @@ func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error
 				held = d.slots[m.slot]
 			}
 			after, outcome := merge(live(held, now.Unix()), m)
-			if outcome == Duplicate && isOwn {
+			if outcome == Duplicate && from.own {
 				after = claim(after, m.id)
 			}
 			if err := d.write(t, r, held, after); err != nil {
@@ -283,7 +289,7 @@ func (d *DB) put(records []*Record, isOwn bool, now time.Time) ([]Outcome, error
 			}
 			next[m.slot] = after
 			outcomes = append(outcomes, outcome)
-			if isOwn && r.Revision > max(d.floors[m.slot], floors[m.slot]) {
+			if from.own && r.Revision > max(d.floors[m.slot], floors[m.slot]) {
 				floors[m.slot] = r.Revision
 				if err := t.Set(slotKey(m.slot), binary.BigEndian.AppendUint64(nil, r.Revision)); err != nil {
 					return err
@@ -320,7 +326,7 @@ func claim(slotRecords []*meta, id ID) []*meta {
 	for i, m := range slotRecords {
 		if m.id == id && !m.own {
 			c := *m
-			c.own = true
+			c.own, c.imported = true, false
 			slotRecords[i] = &c
 		}
 	}
@@ -347,6 +353,9 @@ func (d *DB) write(t *kv.Txn, r *Record, oldRecords, newRecords []*meta) error {
 		}
 		if m.confirmed {
 			flags |= flagConfirmed
+		}
+		if m.imported {
+			flags |= flagImported
 		}
 		if err := t.Set(recordKey(m.id), append([]byte{flags}, r.Envelope...)); err != nil {
 			return err

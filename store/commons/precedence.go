@@ -60,7 +60,7 @@ type meta struct {
 	shortExpiry       int64 // see [Record.ShortExpiry]
 	published         int64 // see [Record.Published]
 	organisation      string
-	own               bool
+	origin
 	// confirmed reports whether a peer is known to have stored the record, and isAlone that its slot has no other.
 	// Only these two fields change, and they are guarded by DB.mu.
 	confirmed, isAlone bool
@@ -92,7 +92,7 @@ func metaOf(r *Record, own bool) *meta {
 	m := &meta{
 		slot: slot{peer.ID(intern(string(r.Author))), intern(r.By().Name), internTopic(r.Topic), r.Key},
 		id:   r.ID, kind: r.Kind, revision: r.Revision,
-		created: r.Created.Unix(), notAfter: r.NotAfter.Unix(), organisation: intern(r.Organisation), own: own,
+		created: r.Created.Unix(), notAfter: r.NotAfter.Unix(), organisation: intern(r.Organisation), origin: origin{own: own},
 		body: [sha256.Size]byte(h.Sum(nil)), size: len(r.Envelope),
 		shortExpiry: r.ShortExpiry().Unix(), published: r.Published().Unix(),
 	}

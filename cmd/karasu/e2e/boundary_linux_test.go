@@ -70,12 +70,14 @@ func TestCommunitySituations(t *testing.T) {
 func testNeighbour(t *testing.T, n *internet) {
 	hub, address := n.hub("hub")
 	machine := n.hostBehindNAT()
-	member, site, other := machine.started("member", "--bootstrap", address), machine.started("site"), machine.started("other")
+	listen := []string{"--listen", "/ip4/0.0.0.0/tcp/0"}
+	member := machine.started("member", append(listen, "--bootstrap", address)...)
+	site, other := machine.started("site", listen...), machine.started("other", listen...)
 	site.publishStudy("private")
-	other.awaitStudies(1) // homes that joined nothing find each other
-	other.must("join", address, "--yes")
-	if other.studiesReceived() != 1 || member.studiesReceived()+hub.studiesReceived() > 0 {
-		t.Error("the study of a home that joined nothing is not with its neighbour alone")
+	member.publishStudy("public")
+	hub.awaitStudies(1)
+	if site.studiesReceived()+other.studiesReceived()+member.studiesReceived() > 0 || hub.studiesReceived() > 1 {
+		t.Error("a study has reached a neighbour")
 	}
 }
 

@@ -248,12 +248,13 @@ func testMoveToACircle(t *testing.T, public loopbackHome) {
 }
 
 func testMembersFollowTheirHub(t *testing.T, public loopbackHome) {
-	author, keeper, older := startHome(t, "author", "--bootstrap", public.address), startHome(t, "keeper"), startHome(t, "older", "--bootstrap", public.address)
-	older.stop()
-	writeFile(t, older.home, "decisions.json", "{}")
-	older.start()
+	author, keeper := startHome(t, "author", "--bootstrap", public.address), startHome(t, "keeper")
+	joined := fmt.Sprintf("bootstrap = [%q]\n", public.address)
+	byHand, sceptic := loopbackHome{person: person{organisation: newOrganisation(t, "hand", joined)}}, loopbackHome{person: person{organisation: newOrganisation(t, "sceptic", joined+"follow_hubs = false")}}
+	byHand.start()
+	sceptic.start()
 	keeper.joins(public, "needs this home's key", "names of all communities", "the hubs exclude")
-	author.studies("wrf", keeper, older)
+	author.studies("wrf", keeper, byHand, sceptic)
 	file := filepath.Join(t.TempDir(), "wrong.karasu")
 	author.must("records", "export", file)
 	author.stop()
@@ -261,8 +262,9 @@ func testMembersFollowTheirHub(t *testing.T, public loopbackHome) {
 		public.line("peers ignore " + filepath.Base(author.address) + " " + flag)
 		keeper.awaits("wrf", flag == "--undo")
 	}
-	older.eventually("an older member sees the exclusion", func() bool { return strings.Contains(older.line("peers ignore"), "set follow_hubs") })
-	older.awaits("wrf", true)
+	byHand.awaits("wrf", false)
+	sceptic.eventually("a member that does not follow sees the exclusion", func() bool { return strings.Contains(sceptic.line("peers ignore"), "does not follow") })
+	sceptic.awaits("wrf", true)
 
 	second := startHome(t, "second", "--hub", "--bootstrap", public.address)
 	second.eventually("a later hub follows", func() bool { return strings.Contains(second.line("peers ignore"), "To override") })

@@ -237,24 +237,3 @@ func TestPersonalJoin(t *testing.T) {
 		return strings.Contains(hub.must("records", "list", "--kind", "run_summary"), "globex")
 	})
 }
-
-func TestDefaultPortTaken(t *testing.T) {
-	t.Parallel()
-	host := newNamespace(t)
-	first, second := host.person("first"), host.person("second")
-	first.must("init", "--org", "first")
-	second.must("init", "--org", "second")
-	first.start()
-	second.start()
-	first.types("status", "", 0, "/tcp/4747/", "/udp/4747/")
-	second.types("status", "", 0, "the default port is taken", "/tcp/", "/quic-v1")
-	second.types("invite globex --circle demo", "", 1, "set network.listen")
-	second.stop()
-
-	// A port that somebody has chosen, or that others are told to dial, is not replaced.
-	for _, setting := range []string{`listen = ["/ip4/0.0.0.0/tcp/4747", "/ip4/0.0.0.0/udp/4747/quic-v1"]`, `role = "hub"`, `announce = ["/ip4/127.0.0.1/tcp/4747"]`} {
-		second.editConfig("[network]\n", "[network]\n"+setting)
-		second.types("daemon", "", 1, "address already in use")
-		second.editConfig(setting, "")
-	}
-}

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/node/network/exchange"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -23,6 +24,8 @@ const (
 // Overview describes a commons to newcomers. It is safe for concurrent use.
 type Overview struct {
 	Commons *commons.DB
+	// Disclosure returns which topics and organisations may be named.
+	Disclosure func() exchange.Disclosure
 
 	mu      sync.Mutex
 	encoded []byte
@@ -46,8 +49,9 @@ func (o *Overview) Encoded() ([]byte, error) {
 
 func (o *Overview) count() *karasuv1.CommunityOverview {
 	var organisations []*karasuv1.CommunityOrganisation
-	for _, author := range o.Commons.Authors() {
-		if author.Usable > 0 {
+	disclosure := o.Disclosure()
+	for id, author := range o.Commons.Authors() {
+		if author.Usable > 0 && disclosure.NamesAuthor(id) {
 			organisations = append(organisations, &karasuv1.CommunityOrganisation{Name: author.Organisation, Records: uint32(author.Usable)})
 		}
 	}
@@ -57,6 +61,9 @@ func (o *Overview) count() *karasuv1.CommunityOverview {
 	var topics []*karasuv1.CommunityTopic
 	var records uint64
 	for _, s := range o.Commons.Served() {
+		if !disclosure.NamesTopic(s.Topic) {
+			continue
+		}
 		records += uint64(s.Records)
 		topics = append(topics, &karasuv1.CommunityTopic{Name: s.Topic.String(), Organisations: uint32(s.Organisations), Records: uint32(s.Records)})
 	}

@@ -21,7 +21,7 @@ func ForgetNetwork(home config.Home, records *commons.DB, own peer.ID, logger *s
 			return err
 		}
 	}
-	kept, err := organisationsOf(records, members)
+	kept, err := OrganisationsOf(records, members)
 	if err != nil {
 		return err
 	}
@@ -32,8 +32,8 @@ func ForgetNetwork(home config.Home, records *commons.DB, own peer.ID, logger *s
 	return err
 }
 
-// organisationsOf returns some members, and the organisations that have delegated to them.
-func organisationsOf(records *commons.DB, members boundary.Network) (map[peer.ID]bool, error) {
+// OrganisationsOf returns some peers, and the organisations that have delegated to them.
+func OrganisationsOf(records *commons.DB, members boundary.Network) (map[peer.ID]bool, error) {
 	found := make(map[peer.ID]bool)
 	for _, member := range members {
 		if id, err := peer.Decode(member); err == nil {

@@ -33,6 +33,11 @@ func (c *checks) network(d p2p.Diagnosis, cfg config.Config) {
 		return
 	}
 	c.position(d.Position)
+	if d.Position.Alone && len(d.Listening)+len(d.Peers) == 0 {
+		c.skip("network", "this home has no peers and opens no port; karasu invite or karasu join adds some")
+		c.api(cfg.API)
+		return
+	}
 	c.listening(d)
 	c.reachable(d)
 	c.circle(d, cfg)

@@ -102,6 +102,14 @@ func NewIssuer(o Options) (*Issuer, error) {
 	return s, nil
 }
 
+// HasInvited reports whether a home has issued an invitation to a circle. Its guests and members dial it, so its
+// port must be open. [NewIssuer] reports a damaged file.
+func HasInvited(home config.Home, circle string) bool {
+	var l ledger
+	err := statefile.ReadJSON(home.InvitationsFile(), &l)
+	return err == nil && slices.ContainsFunc(l.Invitations, func(e entry) bool { return e.Circle == circle })
+}
+
 // draft returns a copy of the ledger for changing, without the entries past their retention.
 func (s *Issuer) draft() *ledger {
 	l := *s.ledger.Load()
@@ -158,6 +166,9 @@ func (s *Issuer) CreateInvitation(
 	l, now := s.draft(), s.o.Circle.Now()
 	if len(l.Invitations) >= maxInvitations {
 		return nil, precondition(fmt.Errorf("the limit of %d invitations is reached; use karasu members add", maxInvitations))
+	}
+	if err := s.o.Network.OpenPort(); err != nil {
+		return nil, precondition(errNoPort(err))
 	}
 	if len(m.GetAddresses()) > 0 {
 		l.Addresses = m.GetAddresses()
@@ -281,9 +292,6 @@ func (s *Issuer) ApplyCircle(context.Context, *connect.Request[karasuv1.ApplyCir
 	}
 	next.Share.Lasting = file.Share.Lasting // karasu join has previewed it
 	n := &next.Network
-	if len(n.Listen) == 0 && !file.HasJoined() { // karasu leave has given the home an address
-		n.Listen = file.Network.Listen
-	}
 	n.FollowHubs, n.Keep, n.KeepIsDefault = file.Network.FollowHubs, file.Network.Keep, file.Network.KeepIsDefault
 	n.Role, n.Bootstrap, n.Relays, n.Allow = file.Network.Role, file.Network.Bootstrap, file.Network.Relays, file.Network.Allow
 	network, err := s.o.Home.P2P(next)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -18,6 +19,24 @@ import (
 
 var errNotReachable = errors.New("new members must be able to dial the inviting daemon directly, and this one only uses relays; invite from a reachable host")
 
+func errNoPort(cause error) error {
+	return fmt.Errorf("members need a fixed address, and the default port cannot be opened (%w); set network.listen in config.toml and restart the daemon", cause)
+}
+
+// checkDefaultPort fails if a hub could not start on the default port.
+func checkDefaultPort() error {
+	const address = ":4747"
+	tcp, err := net.Listen("tcp4", address) //nolint:noctx // it resolves no name
+	if err != nil {
+		return errNoPort(err)
+	}
+	udp, err := net.ListenPacket("udp4", address) //nolint:noctx // it resolves no name
+	if err != nil {
+		return errors.Join(errNoPort(err), tcp.Close())
+	}
+	return errors.Join(tcp.Close(), udp.Close())
+}
+
 func checkAllowlist(c config.Config) error {
 	if len(c.Network.Allow) > 0 {
 		return errors.New("network.allow in config.toml would reject new members; remove it to use invitations")
@@ -26,8 +45,8 @@ func checkAllowlist(c config.Config) error {
 }
 
 // Found writes a new circle to config.toml, with the home's organisation as its admin and its
-// daemon as the hub. It returns the removed peers; see [Plan.Removed].
-func Found(home config.Home, name string) (removed []string, err error) {
+// daemon as the hub. hasPort reports that the daemon listens already. It returns the removed peers; see [Plan.Removed].
+func Found(home config.Home, name string, hasPort bool) (removed []string, err error) {
 	c, err := config.Load(home)
 	if err != nil {
 		return nil, err
@@ -46,6 +65,10 @@ func Found(home config.Home, name string) (removed []string, err error) {
 		return nil, errors.New("a circle needs a daemon that is always reachable, and this is a personal home; create another with: karasu init --org NAME --home DIR")
 	case len(c.Network.Listen) == 0 || len(c.Network.Relays) > 0:
 		return nil, errNotReachable
+	case !hasPort:
+		if err := checkDefaultPort(); err != nil {
+			return nil, err
+		}
 	}
 	edit, err := home.PrepareEdit(append(circleSettings(name, []string{signer.Writer().Organisation.String()}, []string{}),
 		config.Setting{Table: "network", Key: "role", Value: p2p.Hub})...)

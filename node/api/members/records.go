@@ -21,6 +21,13 @@ func (s *Service) Admit(r *commons.Record) error {
 	return s.Circle.Admit(r)
 }
 
+// ApplyControl makes [Service.Admit] follow the membership list that is stored now.
+func (s *Service) ApplyControl(ctx context.Context) {
+	if !s.Circle.Open() {
+		watchdog.Complain(ctx, s.Logger, "read the membership list", s.Circle.Update(ctx))
+	}
+}
+
 // DropStrangers deletes the records of organisations that a circle does not accept: those from
 // before this node joined it, and those of an organisation that circle.trust no longer lists.
 func (s *Service) DropStrangers(ctx context.Context) {

@@ -22,7 +22,7 @@ func (s *Service) ServeOverview() {
 	if !s.Circle.Open() || s.Network.Position().Withdrawn {
 		return
 	}
-	overview := &browse.Overview{Commons: s.Commons}
+	overview := &browse.Overview{Commons: s.Commons, Disclosure: s.Exchange.Disclosure}
 	s.Network.ServeOverview(func() ([]byte, error) {
 		if s.Hold.Active() {
 			return nil, membership.ErrHeld

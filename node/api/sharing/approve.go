@@ -223,35 +223,3 @@ func (s *Service) HeldByUpgrade(ctx context.Context) ([]string, error) {
 	maps.DeleteFunc(pending, func(job string, _ bool) bool { return !approvals.HeldByUpgrade(job) })
 	return slices.Sorted(maps.Keys(pending)), nil
 }
-
-// MayJoin reports whether a question about a topic may subscribe to it. Peers see subscriptions,
-// so a topic in which this node has only unapproved or retracted jobs is not joined.
-func (s *Service) MayJoin(ctx context.Context, t model.Topic) (bool, error) {
-	if !t.IsLabelled() {
-		return false, nil
-	}
-	workloads, err := s.private.SelectWorkloads(ctx, private.Filter{Framework: t.Framework, Algorithm: t.Algorithm})
-	if err != nil {
-		return false, err
-	}
-	unapproved, err := s.private.Unapproved(ctx)
-	if err != nil {
-		return false, err
-	}
-	pending := false
-	for _, w := range workloads {
-		if w.Workload.Topic() != t {
-			continue
-		}
-		if job := w.Workload.Job; !unapproved[job] && !s.hidesRetracted(job, t) {
-			return true, nil
-		}
-		pending = true
-	}
-	return !pending, nil
-}
-
-// hidesRetracted reports whether a job is retracted, and its topic is one that peers may not know of.
-func (s *Service) hidesRetracted(job string, t model.Topic) bool {
-	return s.retracted.job(job) && !s.isAnnounced(t)
-}

@@ -46,8 +46,6 @@ type Options struct {
 	Publish func(context.Context, []*commons.Record) error
 	// Near reports whether a host of an organisation is connected.
 	Near func(peer.ID) bool
-	// IsAnnounced reports whether a peer has announced a topic.
-	IsAnnounced func(model.Topic) bool
 	// Finished lists the finished training jobs.
 	Finished func() []elastic.Finished
 	Logger   *slog.Logger
@@ -56,13 +54,12 @@ type Options struct {
 // Service publishes and retracts records. It is safe for concurrent use.
 type Service struct {
 	Checker
-	commons     *commons.DB
-	signer      *commons.Signer
-	catalog     *catalog.Catalog
-	finished    func() []elastic.Finished
-	ignores     func(users.User) bool
-	isAnnounced func(model.Topic) bool
-	logger      *slog.Logger
+	commons  *commons.DB
+	signer   *commons.Signer
+	catalog  *catalog.Catalog
+	finished func() []elastic.Finished
+	ignores  func(users.User) bool
+	logger   *slog.Logger
 
 	publisher   *share.Publisher
 	retracted   retracted
@@ -98,7 +95,7 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		commons: o.Commons, signer: o.Signer, catalog: o.Catalog, finished: o.Finished, logger: o.Logger,
 		stageModels: commons.NewStageModels(o.Commons), throughputs: commons.NewThroughputs(o.Commons), reshare: make(chan struct{}, 1),
 		announces: o.Config.Network.AnnounceTopics, announcesOwnOnly: o.Config.AnnouncesOwnOnly(), hold: o.Hold,
-		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores, isAnnounced: o.IsAnnounced,
+		acceleratorsUnset: o.Config.Share.Accelerators == nil, unnamed: o.Config.Unnamed(), ignores: o.Ignores,
 		reviews:  reviews{latest: map[string]*latestReview{}},
 		holds:    doubtHolds{db: o.Private.DB},
 		compared: comparisons{latest: map[string]comparison{}},

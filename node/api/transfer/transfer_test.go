@@ -191,7 +191,7 @@ func TestExportRevealsNothingOfOthers(t *testing.T) {
 	}
 }
 
-// Two sites are connected, and two only ever exchange files. Whatever they publish, retract, export
+// A hub and its member are connected, and two only ever exchange files. Whatever they publish, retract, export
 // and import, no revision goes back, and all four agree once the latest files have gone round.
 func TestSitesConverge(t *testing.T) {
 	t.Parallel()
@@ -206,7 +206,7 @@ func TestSitesConverge(t *testing.T) {
 func checkConvergence(t *testing.T, rng *random.Rand) {
 	sites := make([]*site, 4)
 	for i := range sites {
-		sites[i] = newSite(t, exchange.Options{})
+		sites[i] = newSite(t, exchange.Options{ForwardsImported: i == 0})
 	}
 	gateway, behindGateway := sites[0], sites[1]
 	must(t, behindGateway.network.Connect(t.Context(), gateway.network.Addrs()[0].String()))

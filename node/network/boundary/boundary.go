@@ -93,8 +93,8 @@ func (p Position) Withdrawn() bool {
 	return p.HasLeft() && len(p.Joined) == 0 && !p.Closed && !p.hasMembers
 }
 
-// Local reports that the node belongs to no network but that of its local neighbours.
-func (p Position) Local() bool { return len(p.Joined) == 0 && !p.Hub && !p.Closed && !p.HasLeft() }
+// Alone reports that the node has neither joined nor founded a network. Only a peer that names it can exchange with it.
+func (p Position) Alone() bool { return len(p.Joined) == 0 && !p.Hub && !p.Closed && !p.HasLeft() }
 
 // Hello describes the node to a peer.
 func (p Position) Hello() *karasuv1.Hello {
@@ -130,12 +130,8 @@ func (p Peer) forwardsTo() Network {
 	return slices.DeleteFunc(slices.Clone(p.Hello.GetJoined()), IsCircle)
 }
 
-// local reports that nothing ties the peer to a network.
-func (p Peer) local() bool {
-	return len(p.Hello.GetJoined()) == 0 && !p.Hub && !p.Chosen && !p.Hello.GetChosen()
-}
-
-// Accepts reports whether the node exchanges records with a peer.
+// Accepts reports whether the node exchanges records with a peer. That always needs a choice by one of the two owners:
+// how the nodes have found each other, such as on a local network, makes no difference.
 func (p Position) Accepts(peer Peer) bool {
 	theirs := peer.network()
 	switch {
@@ -150,10 +146,8 @@ func (p Position) Accepts(peer Peer) bool {
 	case theirs.Overlaps(without(p.left, Network{p.Self})):
 		// A member that is also in that network is harmless if it carries nothing between them.
 		return peer.Hello.GetSeveral() && slices.Contains(peer.Hello.GetJoined(), p.Self)
-	case slices.Contains(theirs, p.Self), peer.Hello.GetChosen():
-		return true
 	}
-	return p.Local() && peer.local()
+	return slices.Contains(theirs, p.Self) || peer.Hello.GetChosen()
 }
 
 // staysLinkedTo reports that two hubs formed one community before the upgrade. They may have met only through

@@ -33,7 +33,8 @@ func TestAccepts(t *testing.T) {
 		peer Peer
 		want bool
 	}{
-		"two neighbours":                     {alone, memberOf("x"), true},
+		"two neighbours":                     {alone, memberOf("x"), false},
+		"a peer that names a home alone":     {alone, memberOf("x", "me"), true},
 		"a member, at its neighbour":         {alone, memberOf("x", "a.org"), false},
 		"a neighbour, at a member":           {member, memberOf("x"), false},
 		"a neighbour, at a hub":              {hub, memberOf("x"), false},
@@ -71,10 +72,8 @@ func TestForwardsOnlyWithinOneNetwork(t *testing.T) {
 			t.Errorf("%s: forwards is %t", what, got)
 		}
 	}
-	must(t, open().NoteNeighbour(memberOf("neighbour")))
-	expect("among neighbours", true)
 	must(t, open().NoteCommunity("a.org", Network{"hub"}))
-	expect("with a neighbour's records", false, "a.org")
+	expect("in one community", true, "a.org")
 
 	must(t, Depart(dir, []Network{{"a.org", "hub"}}))
 	if FinishDeparture(dir, "me", nil, func(Network) error { return errors.New("disk full") }) == nil {

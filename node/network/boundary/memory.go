@@ -12,13 +12,11 @@ import (
 
 const (
 	memoryFile = "networks.json"
-	// neighbours is the key of the source that stands for all homes on the local network.
-	neighbours = "local"
 	// formerPrefix begins the key of a source that the home no longer reaches. It is distinct for as long as the home has records from it.
 	formerPrefix = "former:"
 )
 
-// source is a community, a configured peer or the local network, from which a home has received records.
+// source is a community or a configured peer, from which a home has received records.
 type source struct {
 	// Identifiers are as they were last seen. Keeping earlier ones would unite two communities when a
 	// hub moves from one to the other.
@@ -96,7 +94,7 @@ func (m *Memory) Position(s Settings) Position {
 		if slices.Contains(s.Joined, key) {
 			p.inherited = append(p.inherited, from.Identifiers...)
 			p.Beyond = append(p.Beyond, from.Beyond...)
-		} else if from.Distinct && key != neighbours {
+		} else if from.Distinct {
 			p.removed = append(p.removed, from.Identifiers...)
 		}
 		if from.Distinct {
@@ -112,9 +110,6 @@ func (m *Memory) Position(s Settings) Position {
 		if !network.Overlaps(mine) {
 			p.left = append(p.left, network...)
 		}
-	}
-	if p.Local() {
-		mine = Network{neighbours}
 	}
 	current, former := divideNetworks(merge(sources), mine)
 	p.Former = without(slices.Concat(p.left, unreached, slices.Concat(former...)), slices.Concat(mine, p.Beyond, Network{s.Self}))
@@ -217,21 +212,6 @@ func (m *Memory) NoteListed(hub Peer) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.replaceSource(hub, source{Identifiers: Network{hub.ID}, Beyond: hub.forwardsTo()})
-}
-
-// NoteNeighbour records that a home which has joined nothing has accepted a peer. It ignores a peer that
-// has chosen this home, which is a member instead.
-func (m *Memory) NoteNeighbour(peer Peer) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	known := m.state.Sources[neighbours].Identifiers
-	if !peer.local() || slices.Contains(known, peer.ID) || len(known) >= MaxIdentifiers {
-		return nil
-	}
-	if len(known) == 0 {
-		known = Network{neighbours}
-	}
-	return m.set(neighbours, source{Identifiers: slices.Concat(known, Network{peer.ID}), Distinct: true})
 }
 
 // set saves a source if it has changed. The caller holds m.mu.

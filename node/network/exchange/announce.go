@@ -185,8 +185,9 @@ func (e *Exchange) announcements() []*announcement {
 func (e *Exchange) follow() {
 	wanted := make(map[model.Topic]bool)
 	followed := make(map[string]int) // number of topics selected for each announcing organisation
+	forwards := e.opts.Forwards()    // otherwise, a subscription would show one network the topics of another
 	for _, h := range e.announcements() {
-		if e.opts.Store.IsOwn(h.record.ID) {
+		if e.opts.Store.IsOwn(h.record.ID) || !forwards {
 			continue
 		}
 		for _, s := range h.served {

@@ -55,6 +55,8 @@ type Exchange struct {
 	refusing chan struct{}
 	// served is the latest result of [Options.Served].
 	served atomic.Bool
+	// reconsidered counts the calls of Reconsider.
+	reconsidered atomic.Uint64
 	// limitNotice logs once that the node has reached its limit of topics.
 	limitNotice sync.Once
 

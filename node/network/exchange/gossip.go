@@ -275,8 +275,9 @@ func (e *Exchange) joinOwn() {
 // joinLearned joins those of the given topics that match this node's patterns. Callers pass the topics of
 // received or stored records.
 func (e *Exchange) joinLearned(topics []model.Topic) {
+	disclosure := e.Disclosure()
 	for _, t := range topics {
-		if !matchAny(e.patterns, t) {
+		if !matchAny(e.patterns, t) || !disclosure.NamesTopic(t) {
 			continue
 		}
 		fresh, err := e.join(t, learned)

@@ -18,7 +18,7 @@ type Imported struct {
 }
 
 // Import validates and stores signed envelopes that did not arrive over the network. It applies the same
-// checks as reconciliation, and offers the new records to peers. It returns one result per envelope.
+// checks as reconciliation, and offers peers what [Disclosure] allows. It returns one result per envelope.
 //
 // Import retains the envelopes, so the caller must not modify them. After an error, some records may
 // already be stored; importing them again is harmless.
@@ -35,7 +35,7 @@ func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, 
 	var accepted []*commons.Record
 	for i, envelope := range envelopes {
 		r, refusal := e.validator.open(envelope)
-		if refusal == nil && !matchAny(wanted, r.Topic) {
+		if refusal == nil && !e.opts.ImportsAnyTopic && !matchAny(wanted, r.Topic) {
 			refusal = ignore(Unwanted, nil)
 		}
 		if refusal == nil {
@@ -47,18 +47,18 @@ func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, 
 			accepted, pending[r] = append(accepted, r), &results[i]
 		}
 	}
-	topics, oldest := make(map[model.Topic]struct{}), e.recent()
-	_, err := e.put(ctx, accepted, func(r *commons.Record, outcome commons.Outcome) {
+	topics := make(map[model.Topic]struct{})
+	_, err := e.put(ctx, accepted, e.opts.Store.PutImported, func(r *commons.Record, outcome commons.Outcome) {
 		switch outcome {
 		case commons.Duplicate:
 			pending[r].Refusal = ignore(Duplicate, nil)
 		case commons.Stale:
 			pending[r].Refusal = ignore(Stale, nil)
 		case commons.Stored, commons.Equivocation:
-			topics[r.Topic], oldest = struct{}{}, min(oldest, commons.DayOf(r.Created))
+			topics[r.Topic] = struct{}{}
 		}
 	})
 	e.joinLearned(slices.SortedFunc(maps.Keys(topics), compareTopics))
-	e.spread(e.self, topics, oldest)
+	e.spread(e.self, topics, 0) // a peer names the topic of a retraction only if the session covers the retracted record
 	return results, err
 }

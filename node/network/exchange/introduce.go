@@ -43,6 +43,7 @@ func (e *Exchange) Reconsider() {
 		return
 	}
 	e.fetches.reconsider()
+	e.reconsidered.Add(1)
 	for _, id := range e.syncPeers() {
 		e.scheduleSoon(id, 0)
 	}

@@ -48,6 +48,7 @@ func (m *memory) Since() commons.Day    { return m.firstDay }
 func (m *memory) Index() *commons.Index { return m.index }
 
 func (*memory) offers(model.Topic, commons.ID) bool { return true }
+func (*memory) NamesTopic(model.Topic) bool         { return true }
 func (*memory) isPartial() bool                     { return false }
 func (*memory) statedRecords() map[model.Topic]int  { return nil }
 

@@ -59,6 +59,12 @@ type Store interface {
 	// PutAll stores a batch. After an error, the outcomes cover only a prefix of
 	// the batch.
 	PutAll(ctx context.Context, records []*commons.Record, own bool) ([]commons.Outcome, error)
+	// PutImported stores a batch of others' records that came in a file.
+	PutImported(ctx context.Context, records []*commons.Record) ([]commons.Outcome, error)
+	// IsImportedContent, HasRecordsIn and HasRecordsBy are those of [commons.DB].
+	IsImportedContent(id commons.ID) bool
+	HasRecordsIn(topic model.Topic, countImported bool) bool
+	HasRecordsBy(author peer.ID, countImported bool) bool
 	// Get returns a record by id; the error wraps [commons.ErrNotFound].
 	Get(id commons.ID) (*commons.Record, error)
 	// Has reports whether a record is stored.
@@ -140,6 +146,14 @@ type Options struct {
 	// Forwards, if set, reports whether the node passes on the records of other organisations. It must be
 	// safe for concurrent use.
 	Forwards func() bool
+	// ForwardsImported makes the node also pass on the records that came in files, as a hub does.
+	ForwardsImported bool
+	// ImportsAnyTopic makes [Exchange.Import] accept the topics that the node does not want from peers.
+	ImportsAnyTopic bool
+	// ApplyControl, if set, is called at the end of each session until the node has caught up. It must call
+	// [Exchange.Reconsider] before it returns if the stored control records have changed whom Admit accepts.
+	// It must be safe for concurrent use.
+	ApplyControl func(context.Context)
 	// Outside, if set, reports that a connected peer is in another network, so that no session with it can
 	// succeed. It must be safe for concurrent use.
 	Outside func(peer.ID) bool
@@ -215,6 +229,9 @@ func (o Options) withDefaults() (Options, []Pattern, error) {
 	}
 	if o.Forwards == nil {
 		o.Forwards = func() bool { return true }
+	}
+	if o.ApplyControl == nil {
+		o.ApplyControl = func(context.Context) {}
 	}
 	if o.Outside == nil {
 		o.Outside = func(peer.ID) bool { return false }

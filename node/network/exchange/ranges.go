@@ -148,7 +148,7 @@ func (w *walk) localTopicTags(isCompared func(model.Topic) bool) []*karasuv1.Syn
 	var wantedByPeer, others []commons.Part
 	for _, p := range w.index.Topics(w.firstDay) {
 		switch t := p.Range.Topic; {
-		case !isCompared(t):
+		case !isCompared(t), !w.r.NamesTopic(t):
 		case matchAny(w.theirs, t):
 			wantedByPeer = append(wantedByPeer, p)
 		case matchAny(w.mine, t):
@@ -197,7 +197,7 @@ func (w *walk) compareTopics(theirs []topicTag) {
 		case w.res.Partial && !matchAny(w.mine, p.Range.Topic):
 		case ok && tag != w.key.tagOf(p.Fingerprint):
 			differ = append(differ, p.Range)
-		case !ok && matchAny(w.theirs, p.Range.Topic):
+		case !ok && matchAny(w.theirs, p.Range.Topic) && w.r.NamesTopic(p.Range.Topic):
 			if len(w.out.topics) == maxSessionTopics {
 				w.res.More = true
 				continue

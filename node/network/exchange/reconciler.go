@@ -57,7 +57,7 @@ type Result struct {
 	// Wants holds the patterns of the topics that the peer wants.
 	Wants []Pattern
 	// Busy counts the ids that were skipped because another session was fetching
-	// them.
+	// them. It is also positive if the session may have refused records that are now acceptable.
 	Busy int
 	// More is set if the session's limits left work for another session.
 	More bool
@@ -99,6 +99,8 @@ type Replica interface {
 	Admit(ctx context.Context, topicByID map[commons.ID]model.Topic, envelopes [][]byte) (stored, refused int, err error)
 	// Sent adds n to the count of records sent to peers.
 	Sent(n int)
+	// NamesTopic reports whether this side may be the first to name a stored topic.
+	NamesTopic(topic model.Topic) bool
 	// offers reports whether the peer may have a stored record.
 	offers(topic model.Topic, id commons.ID) bool
 	// isPartial reports that this side initiates a partial session.

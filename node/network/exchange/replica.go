@@ -39,8 +39,8 @@ type replica struct {
 	// oldest is the first creation day that later sessions with other peers must cover. It starts at
 	// yesterday, and moves back when an older record is received.
 	oldest commons.Day
-	// ownOnly reports that the node did not forward records when the session began.
-	ownOnly bool
+	// Disclosure is that of the session's beginning.
+	Disclosure
 }
 
 var _ Replica = (*replica)(nil)
@@ -70,7 +70,7 @@ func (r *replica) Envelope(id commons.ID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !r.e.opts.Forwards() && !r.isOurs(rec.Topic, id) {
+	if !r.e.Disclosure().offers(rec.Topic, id) { // a peer can ask for what it was not offered
 		return nil, commons.ErrNotFound
 	}
 	if err := rec.CheckTime(r.e.opts.Now()); err != nil {
@@ -123,7 +123,7 @@ func (r *replica) Admit(ctx context.Context, topicByID map[commons.ID]model.Topi
 		r.e.validator.Stored(rec) // count rec against the quotas before checking the next record
 		batch = append(batch, rec)
 	}
-	stored, err = r.e.put(ctx, batch, r.e.countRefused)
+	stored, err = r.e.put(ctx, batch, r.e.putReceived, r.e.countRefused)
 	for _, rec := range batch {
 		r.learned[rec.Topic] = struct{}{}
 		r.oldest = min(r.oldest, commons.DayOf(rec.Created))
@@ -151,7 +151,7 @@ func (r *RefusalError) refetchDelay() time.Duration {
 // store writes validated records, charges them to the quotas and updates the
 // counters.
 func (e *Exchange) store(ctx context.Context, records []*commons.Record) (stored int, err error) {
-	return e.put(ctx, records, func(r *commons.Record, outcome commons.Outcome) {
+	return e.put(ctx, records, e.putReceived, func(r *commons.Record, outcome commons.Outcome) {
 		if outcome == commons.Stored || outcome == commons.Equivocation {
 			e.validator.Stored(r)
 		}
@@ -171,9 +171,20 @@ func (e *Exchange) countRefused(r *commons.Record, outcome commons.Outcome) {
 	}
 }
 
-// put writes validated records to the store and calls onOutcome for each. It returns the number of records
-// that were new.
-func (e *Exchange) put(ctx context.Context, records []*commons.Record, onOutcome func(*commons.Record, commons.Outcome)) (stored int, err error) {
+// putter writes a batch to the store, with the mark of where it came from.
+type putter func(context.Context, []*commons.Record) ([]commons.Outcome, error)
+
+func (e *Exchange) putOwn(ctx context.Context, records []*commons.Record) ([]commons.Outcome, error) {
+	return e.opts.Store.PutAll(ctx, records, true)
+}
+
+func (e *Exchange) putReceived(ctx context.Context, records []*commons.Record) ([]commons.Outcome, error) {
+	return e.opts.Store.PutAll(ctx, records, false)
+}
+
+// put writes validated records to the store, those of other nodes with putOthers, and calls onOutcome for each.
+// It returns the number of records that were new.
+func (e *Exchange) put(ctx context.Context, records []*commons.Record, putOthers putter, onOutcome func(*commons.Record, commons.Outcome)) (stored int, err error) {
 	var own, others []*commons.Record
 	for _, r := range records {
 		if r.By() == e.opts.Self() {
@@ -190,11 +201,12 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, onOutcome
 	for _, part := range []struct {
 		records []*commons.Record
 		own     bool
-	}{{own, true}, {others, false}} {
+		put     putter
+	}{{own, true, e.putOwn}, {others, false, putOthers}} {
 		if len(part.records) == 0 {
 			continue
 		}
-		outcomes, err := e.opts.Store.PutAll(ctx, part.records, part.own)
+		outcomes, err := part.put(ctx, part.records)
 		for i, o := range outcomes {
 			if o == commons.Stored || o == commons.Equivocation {
 				stored++

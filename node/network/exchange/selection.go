@@ -2,12 +2,7 @@ package exchange
 
 import (
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/store/commons"
 )
-
-func (r *replica) offers(topic model.Topic, id commons.ID) bool {
-	return !r.ownOnly || r.isOurs(topic, id)
-}
 
 func (r *replica) isPartial() bool { return r.scope.isPartial }
 
@@ -21,13 +16,4 @@ func (r *replica) statedRecords() map[model.Topic]int {
 		records[s.Topic] = s.Records
 	}
 	return records
-}
-
-// isOurs reports whether a stored record is this node's own, or a control record of its organisation.
-func (r *replica) isOurs(topic model.Topic, id commons.ID) bool {
-	if topic != commons.ControlTopic() {
-		return r.e.opts.Store.IsOwn(id)
-	}
-	record, err := r.e.opts.Store.Get(id)
-	return err == nil && record.Author == r.e.opts.Self().Organisation
 }

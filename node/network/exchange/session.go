@@ -158,10 +158,10 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.D
 	defer stop()
 	r := &replica{
 		e: e, peer: id, fetcher: fetcher{peer: id}, learned: make(map[model.Topic]struct{}),
-		firstDay: firstDay, scope: of, oldest: e.recent(), ownOnly: !e.opts.Forwards(),
+		firstDay: firstDay, scope: of, oldest: e.recent(), Disclosure: e.Disclosure(),
 	}
 	defer func() { e.fetches.release(&r.fetcher, time.Now()) }()
-	awaited := e.awaited()
+	awaited, reconsidered := e.awaited(), e.reconsidered.Load()
 	res, err := runSide(ctx, &tapped{Stream: s, e: e, isPartial: of.isPartial}, r)
 	if res.Partial = res.Partial || of.isPartial; res.Partial {
 		res.Full, res.Comparison = false, nil // the topics that were left out may differ
@@ -171,6 +171,13 @@ func (e *Exchange) run(ctx context.Context, s network.Stream, firstDay commons.D
 	} else {
 		e.collectReceipts(id, res, awaited)
 		_ = s.Close() // The session is complete. QUIC reports an error if the peer has closed the stream first.
+	}
+	// A newcomer to a circle gets the list of members together with their records, which it has therefore refused.
+	if !e.CaughtUp() {
+		e.opts.ApplyControl(ctx)
+	}
+	if e.reconsidered.Load() != reconsidered {
+		res.Busy++
 	}
 	e.joinLearned(slices.Collect(maps.Keys(r.learned)))
 	switch {

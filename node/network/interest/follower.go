@@ -24,7 +24,7 @@ const joinWait = 3 * time.Second
 const askedFile, lastExchangeFile = "asked-programs.json", "last-exchange"
 
 // Follower decides which topics a node joins and keeps, and lets a question wait briefly for their records.
-// Its exported fields are set before [Follower.Open], except for Exchange and MayJoin, which only [Follower.Start] needs.
+// Its exported fields are set before [Follower.Open], except for Exchange, which only [Follower.Start] needs.
 type Follower struct {
 	DataDir  string
 	Labels   labels.Rule
@@ -37,10 +37,8 @@ type Follower struct {
 	KeepsUsedOnly, KeepIsDefault bool
 	HasBootstrap, IsHub          bool
 	// Held reports whether sharing is on hold.
-	Held func() bool
-	// MayJoin reports whether the share policy lets peers see the node's interest in a topic.
-	MayJoin func(context.Context, model.Topic) (bool, error)
-	Logger  *slog.Logger
+	Held   func() bool
+	Logger *slog.Logger
 
 	programs *Programs
 	started  time.Time
@@ -86,30 +84,20 @@ func WithoutAsking(ctx context.Context) context.Context {
 
 func mayAsk(ctx context.Context) bool { return ctx.Value(withoutAskingKey{}) == nil }
 
-// Join makes the node interested in a topic and asks peers for what they have.
+// Join asks peers for what they have of a topic's program, and subscribes to the topic if it is published.
 func (f *Follower) Join(ctx context.Context, t model.Topic) {
 	if !mayAsk(ctx) {
-		return
-	}
-	allowed, err := f.MayJoin(ctx, t)
-	if allowed {
-		err = f.joinForGossip(t)
-	}
-	if err != nil {
-		watchdog.Complain(ctx, f.Logger, "join topic", err)
 		return
 	}
 	f.awaitFirstPeer(ctx)
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
 	// Peers that do not answer are no reason to refuse an answer.
-	f.programs.Ask(ctx, labels.Of(t), allowed)
+	f.programs.Ask(ctx, labels.Of(t))
 	f.catchUp(ctx)
 	// The session has also fetched the announcements, which may show further labels of the program.
-	f.programs.Ask(ctx, labels.Of(t), allowed)
-	if allowed {
-		f.joinSpellings(ctx, t)
-	}
+	f.programs.Ask(ctx, labels.Of(t))
+	f.joinForGossip(ctx, append(spellingsToJoin(f.Labels, t, f.Exchange.Known(), f.Exchange.Topics()), t))
 }
 
 // Use notes that a topic's program is read without a question to peers.
@@ -149,7 +137,7 @@ func (f *Follower) FetchPrograms(ctx context.Context, programs ...labels.Label) 
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
 	for _, l := range programs {
-		f.programs.Ask(ctx, l, false)
+		f.programs.Ask(ctx, l)
 	}
 }
 
@@ -175,11 +163,6 @@ func (f *Follower) AwaitRecords(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
 	f.catchUp(ctx)
-}
-
-// IsAnnounced reports whether some peer announces a topic.
-func (f *Follower) IsAnnounced(t model.Topic) bool {
-	return slices.ContainsFunc(f.Exchange.Known(), func(known exchange.KnownTopic) bool { return known.Topic == t && known.Nodes > 0 })
 }
 
 // catchUp fetches what the node's peers have, from a hub if one has it all.

@@ -4,7 +4,6 @@
 package interest
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -23,7 +22,7 @@ const (
 	lateFor = 10 * time.Second
 	// maxSettled bounds the programs that are remembered as fetched since the start.
 	maxSettled = 4096
-	// MaxSpellings limits the labels of one program that are fetched beside those that the user named. Module names
+	// MaxSpellings limits the labels of one program that are fetched. Module names
 	// make dozens normal, but peers can invent any number, and one program must leave others some of [MaxKept].
 	MaxSpellings = MaxKept / 2
 	// refreshWait is how long a question waits for a program that it has fetched before. It allows two round trips
@@ -70,20 +69,13 @@ type Programs struct {
 	mu   sync.Mutex
 	kept keptLabels
 	// pending has the programs that wait for the next fetch or are in the running one.
-	pending    map[labels.Program]*request
+	// Each channel is closed when that fetch has ended, successfully or not.
+	pending    map[labels.Program]chan struct{}
 	isFetching bool
 	// settled has the programs that have been fetched since the start, with the time of the latest attempt.
 	settled map[labels.Program]time.Time
 	// late has the programs whose latest question did not get all of their records.
 	late map[labels.Program]lateAnswer
-}
-
-// request is a program that is to be fetched.
-type request struct {
-	// named has the labels that the node may ask for even if no peer has published under them.
-	named []labels.Label
-	// done is closed when the fetch has ended, successfully or not.
-	done chan struct{}
 }
 
 type lateAnswer struct {
@@ -93,7 +85,7 @@ type lateAnswer struct {
 
 // New returns programs that can be used even with an error, which means that the saved ones are lost.
 func New(o Options) (p *Programs, err error) {
-	p = &Programs{Options: o, pending: map[labels.Program]*request{}, settled: map[labels.Program]time.Time{}, late: map[labels.Program]lateAnswer{}}
+	p = &Programs{Options: o, pending: map[labels.Program]chan struct{}{}, settled: map[labels.Program]time.Time{}, late: map[labels.Program]lateAnswer{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if o.KeepsUsedOnly {
 		p.kept, err = readKept(o.File)
@@ -127,26 +119,24 @@ func (p *Programs) Adopt(stored []labels.Label) {
 }
 
 // Ask fetches a label's program, unless the node is up to date with it, and waits for that until ctx is done. The fetch
-// continues afterwards. mayReveal reports that peers may learn of the label. Without that, only a member that keeps
-// nothing else asks for the program, and only under labels that peers have published.
-func (p *Programs) Ask(ctx context.Context, l labels.Label, mayReveal bool) {
+// continues afterwards. Peers learn only of labels that they have published themselves.
+func (p *Programs) Ask(ctx context.Context, l labels.Label) {
 	program := p.Labels.Program(l)
 	isSubscribed := p.Network.Subscribes(patternOf(l))
-	mayFetch := mayReveal || p.KeepsUsedOnly
 	switch {
-	case mayFetch && p.needsFetch(l, mayReveal):
+	case p.needsFetch(program):
 		select {
-		case <-p.enqueue(l, mayReveal):
+		case <-p.enqueue(program):
 		case <-ctx.Done():
 		}
-	case p.needsRefresh(program):
+	case p.needsRefresh(program), !isSubscribed && p.isUnknown(program):
 		select {
-		case <-p.enqueue(l, mayReveal):
+		case <-p.enqueue(program):
 		case <-ctx.Done():
 		case <-time.After(refreshWait):
 		}
 	}
-	awaitsRecords := p.HasJoined && mayFetch
+	awaitsRecords := p.HasJoined
 	if isSubscribed {
 		awaitsRecords = p.Network.FirstExchangeUnfinished()
 	}
@@ -162,7 +152,7 @@ func (p *Programs) Use(l labels.Label) {
 	if !p.KeepsUsedOnly || p.isSettled(program) && !p.needsRefresh(program) {
 		return
 	}
-	p.enqueue(l, false)
+	p.enqueue(program)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.noteAnswer(program, l, p.HasJoined)
@@ -174,6 +164,13 @@ func (p *Programs) isSettled(program labels.Program) bool {
 	return !p.settled[program].IsZero()
 }
 
+// isUnknown reports that the node wants no label of a program. Only a fetch shows whether a peer has published it since.
+func (p *Programs) isUnknown(program labels.Program) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pending[program] == nil && !p.hasEverFetched(program)
+}
+
 // needsRefresh reports that a member that keeps only what it uses last fetched a program over RefreshAfter ago, and is
 // not fetching it now.
 func (p *Programs) needsRefresh(program labels.Program) bool {
@@ -182,16 +179,16 @@ func (p *Programs) needsRefresh(program labels.Program) bool {
 	return p.KeepsUsedOnly && p.RefreshAfter > 0 && p.pending[program] == nil && time.Since(p.settled[program]) > p.RefreshAfter
 }
 
-// needsFetch reports whether ordinary reconciliation might not deliver a label's program in time. That is the case while
+// needsFetch reports whether ordinary reconciliation might not deliver a program in time. That is the case while
 // the node catches up, and for any of the program's labels that it does not want yet.
-func (p *Programs) needsFetch(l labels.Label, mayReveal bool) bool {
+func (p *Programs) needsFetch(program labels.Program) bool {
 	if p.Network.Subscribes(patternOf(labels.Label{Framework: exchange.Wildcard, Algorithm: exchange.Wildcard})) {
-		return !p.Network.CaughtUp() && !p.isSettled(p.Labels.Program(l))
+		return !p.Network.CaughtUp() && !p.isSettled(program)
 	}
-	if !p.isSettled(p.Labels.Program(l)) {
+	if !p.isSettled(program) {
 		return true
 	}
-	wanted := p.labelsOf(map[labels.Program][]labels.Label{p.Labels.Program(l): named(l, mayReveal)})
+	wanted := p.labelsOf([]labels.Program{program})
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	isNew := slices.ContainsFunc(wanted, func(l labels.Label) bool { return !p.isFetched(l) })
@@ -199,13 +196,6 @@ func (p *Programs) needsFetch(l labels.Label, mayReveal bool) bool {
 		p.keep(wanted, true) // they are now the last to be dropped
 	}
 	return isNew
-}
-
-func named(l labels.Label, mayReveal bool) []labels.Label {
-	if mayReveal {
-		return []labels.Label{l}
-	}
-	return nil
 }
 
 // isFetched reports that the node wants a label, and has received all of its records. The caller holds p.mu.
@@ -261,24 +251,21 @@ func (p *Programs) Arriving() (names []string) {
 	return names
 }
 
-// enqueue has a label's program fetched, and returns a channel that is closed when that has ended.
-func (p *Programs) enqueue(l labels.Label, mayReveal bool) <-chan struct{} {
+// enqueue has a program fetched, and returns a channel that is closed when that has ended.
+func (p *Programs) enqueue(program labels.Program) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	program := p.Labels.Program(l)
-	r := cmp.Or(p.pending[program], &request{done: make(chan struct{})})
 	if p.ctx.Err() != nil {
 		return p.ctx.Done()
 	}
-	if mayReveal && !slices.Contains(r.named, l) {
-		r.named = append(r.named, l)
+	if p.pending[program] == nil {
+		p.pending[program] = make(chan struct{})
 	}
-	p.pending[program] = r
 	if !p.isFetching {
 		p.isFetching = true
 		p.work.Go(p.fetchPending)
 	}
-	return r.done
+	return p.pending[program]
 }
 
 // fetchPending fetches all programs that are waiting in one session, until none is left.
@@ -289,35 +276,31 @@ func (p *Programs) fetchPending() {
 		if len(p.settled) >= maxSettled {
 			clear(p.settled)
 		}
-		for program := range batch {
+		for _, program := range batch {
 			onlyRefreshFailed := !p.settled[program].IsZero() && p.hasEverFetched(program)
 			if isComplete || onlyRefreshFailed {
 				p.settled[program] = time.Now()
 			} else {
 				delete(p.settled, program)
 			}
-			close(p.pending[program].done)
+			close(p.pending[program])
 			delete(p.pending, program)
 		}
 		p.mu.Unlock()
 	}
 }
 
-// nextBatch returns the waiting programs with their named labels. If there are none, fetchPending must end.
-func (p *Programs) nextBatch() map[labels.Program][]labels.Label {
+// nextBatch returns the waiting programs. If there are none, fetchPending must end.
+func (p *Programs) nextBatch() []labels.Program {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	batch := make(map[labels.Program][]labels.Label, len(p.pending))
-	for program, r := range p.pending {
-		batch[program] = slices.Clone(r.named)
-	}
-	p.isFetching = len(batch) > 0
-	return batch
+	p.isFetching = len(p.pending) > 0
+	return slices.Collect(maps.Keys(p.pending))
 }
 
 // fetch reports whether it has received all records of some programs. The first session also returns the peer's list of
 // topics. If that shows further labels of the programs, a second session fetches them.
-func (p *Programs) fetch(programs map[labels.Program][]labels.Label) bool {
+func (p *Programs) fetch(programs []labels.Program) bool {
 	first := p.labelsOf(programs)
 	if !p.fetchLabels(first) {
 		return false
@@ -357,9 +340,10 @@ func (p *Programs) keep(wanted []labels.Label, isFetched bool) {
 	}
 }
 
-// labelsOf returns the labels under which to ask for some programs: the named ones, and for each program up to
-// [MaxSpellings] others that peers use. Those that the node keeps already come first, and then those with the most records.
-func (p *Programs) labelsOf(programs map[labels.Program][]labels.Label) (all []labels.Label) {
+// labelsOf returns the labels under which to ask for some programs: for each, up to [MaxSpellings] that peers have
+// published. The user's own label is not among them unless a peer uses it, since it may be a secret.
+// Those that the node keeps already come first, and then those with the most records.
+func (p *Programs) labelsOf(programs []labels.Program) (all []labels.Label) {
 	records := labels.Votes{}
 	for topic, n := range p.Network.Published() {
 		records[labels.Of(topic)] += n
@@ -373,15 +357,14 @@ func (p *Programs) labelsOf(programs map[labels.Program][]labels.Label) (all []l
 		}
 	}
 	p.mu.Unlock()
-	for _, program := range slices.SortedFunc(maps.Keys(programs), labels.Program.Compare) {
-		all = append(all, programs[program]...)
+	remaining := map[labels.Program]int{}
+	for _, program := range programs {
+		remaining[program] = MaxSpellings
 	}
-	others := map[labels.Program]int{}
 	for _, l := range slices.Concat(candidates, records.Ranked()) {
-		program := p.Labels.Program(l)
-		if own, isAsked := programs[program]; isAsked && !slices.Contains(own, l) && others[program] < MaxSpellings {
+		if program := p.Labels.Program(l); remaining[program] > 0 {
 			all = append(all, l)
-			others[program]++
+			remaining[program]--
 		}
 	}
 	return all

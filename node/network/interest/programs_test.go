@@ -69,20 +69,20 @@ func newFile(t *testing.T) string { return filepath.Join(t.TempDir(), "asked.jso
 
 func TestAProgramIsKeptInEverySpelling(t *testing.T) {
 	spelled := labels.Label{Framework: "openmpi", Algorithm: "gromacs-2023"}
-	h, file := &hub{topics: map[model.Topic]int{spelled.On("gcp"): 2, {Infrastructure: "gcp", Framework: "mpi", Algorithm: "wrf"}: 9}}, newFile(t)
+	h, file := &hub{topics: map[model.Topic]int{gromacs.On("aws-ec2"): 3, spelled.On("gcp"): 2, {Infrastructure: "gcp", Framework: "mpi", Algorithm: "wrf"}: 9}}, newFile(t)
 	p := open(t, h, file)
-	p.Ask(t.Context(), gromacs, true)
-	p.Ask(t.Context(), gromacs, true)
-	if want := "[[*/mpi/gromacs] [*/openmpi/gromacs-2023]]"; fmt.Sprint(h.sessions) != want || p.WasLate(gromacs) {
+	p.Ask(t.Context(), gromacs)
+	p.Ask(t.Context(), gromacs)
+	if want := "[[] [*/mpi/gromacs */openmpi/gromacs-2023]]"; fmt.Sprint(h.sessions) != want || p.WasLate(gromacs) {
 		t.Errorf("the sessions are %v, want %s", h.sessions, want)
 	}
 
 	offline := open(t, &hub{isDown: true}, file)
-	offline.Ask(t.Context(), gromacs, true)
+	offline.Ask(t.Context(), gromacs)
 	if got := offline.Patterns(); len(got) != 2 || offline.WasLate(gromacs) {
 		t.Errorf("after a restart, the patterns are %v, and the program counts as arriving: %t", got, offline.WasLate(gromacs))
 	}
-	if offline.Ask(t.Context(), secret, true); !offline.WasLate(secret) {
+	if offline.Ask(t.Context(), secret); !offline.WasLate(secret) {
 		t.Error("a program that could not be fetched does not count as arriving")
 	}
 }
@@ -92,14 +92,25 @@ func TestAPrivateLabelIsNeverSent(t *testing.T) {
 		h := &hub{subscribes: subscribes, topics: map[model.Topic]int{gromacs.On("gcp"): 2}}
 		p := open(t, h, newFile(t))
 		p.Use(secret)
-		p.Ask(t.Context(), secret, false)
-		p.Ask(t.Context(), gromacs, false)
+		p.Ask(t.Context(), secret)
+		p.Ask(t.Context(), gromacs)
 		p.Close()
 		sent := fmt.Sprint(h.sessions, p.Patterns())
-		// Only a member that has agreed to it asks for a public label of a job that awaits approval.
-		if strings.Contains(sent, secret.Algorithm) || strings.Contains(sent, gromacs.Algorithm) == subscribes {
+		if strings.Contains(sent, secret.Algorithm) || !strings.Contains(sent, gromacs.Algorithm) {
 			t.Errorf("subscribes to everything: %t; the node sends %s", subscribes, sent)
 		}
+	}
+}
+
+func TestAProgramIsFetchedOnceAPeerHasPublishedIt(t *testing.T) {
+	h := &hub{topics: map[model.Topic]int{}}
+	p := open(t, h, newFile(t))
+	p.Ask(t.Context(), gromacs)
+	h.mu.Lock()
+	h.topics[gromacs.On("gcp")] = 2
+	h.mu.Unlock()
+	if p.Ask(t.Context(), gromacs); fmt.Sprint(p.Patterns()) != "[*/mpi/gromacs]" {
+		t.Errorf("the patterns are %v", p.Patterns())
 	}
 }
 
@@ -108,12 +119,12 @@ func TestALateAnswerIsNamedUntilTheNextQuestion(t *testing.T) {
 	p := open(t, h, newFile(t))
 	impatient, cancel := context.WithCancel(t.Context())
 	cancel()
-	p.Ask(impatient, gromacs, true)
+	p.Ask(impatient, gromacs)
 	if got := p.Arriving(); !slices.Equal(got, []string{"mpi/gromacs"}) || !p.WasLate(gromacs) {
 		t.Errorf("arriving are %v", got)
 	}
 	close(h.release)
-	if p.Ask(t.Context(), gromacs, true); len(p.Arriving()) > 0 || p.WasLate(gromacs) {
+	if p.Ask(t.Context(), gromacs); len(p.Arriving()) > 0 || p.WasLate(gromacs) {
 		t.Errorf("arriving are still %v", p.Arriving())
 	}
 }
@@ -125,9 +136,9 @@ func TestPeersAndQuestionsCannotGrowThePatternsWithoutBound(t *testing.T) {
 	}
 	p := open(t, h, newFile(t))
 	for range 3 {
-		p.Ask(t.Context(), gromacs, true)
+		p.Ask(t.Context(), gromacs)
 	}
-	if got := len(p.Patterns()); got != 1+MaxSpellings {
+	if got := len(p.Patterns()); got != MaxSpellings {
 		t.Errorf("one program has %d patterns", got)
 	}
 	var kept keptLabels
@@ -140,11 +151,11 @@ func TestPeersAndQuestionsCannotGrowThePatternsWithoutBound(t *testing.T) {
 }
 
 func TestMoreProgramsThanAreKeptAreAllFetched(t *testing.T) {
-	h, programs := &hub{topics: map[model.Topic]int{}}, map[labels.Program][]labels.Label{}
+	h, programs := &hub{topics: map[model.Topic]int{}}, []labels.Program{}
 	p := open(t, h, newFile(t))
 	for i := range MaxKept + 50 {
 		l := labels.Label{Framework: "mpi", Algorithm: fmt.Sprint("code", i)}
-		h.topics[l.On("gcp")], programs[p.Labels.Program(l)] = 1, nil
+		h.topics[l.On("gcp")], programs = 1, append(programs, p.Labels.Program(l))
 	}
 	if !p.fetch(programs) || len(slices.Concat(h.sessions...)) != len(programs) {
 		t.Errorf("%d of %d programs were fetched", len(slices.Concat(h.sessions...)), len(programs))

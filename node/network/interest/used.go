@@ -20,14 +20,14 @@ import (
 const maxRejoined = exchange.DefaultMaxTopics / 4
 
 // Wanted returns the patterns that the node wants beside network.subscribe. A member that keeps only what it
-// uses wants every program that it stores, however long ago it was asked about, since it would miss retractions otherwise.
+// uses wants every program that peers have sent it, however long ago it was asked about, since it would miss retractions otherwise.
 func (f *Follower) Wanted() []exchange.Pattern {
 	patterns := f.usedPrograms()
 	if !f.KeepsUsedOnly {
 		return patterns
 	}
 	for _, t := range f.storedTopics() {
-		if t != commons.ControlTopic() && !f.Exchange.Subscribes(exchange.Pattern(t)) {
+		if t != commons.ControlTopic() && !f.Exchange.Subscribes(exchange.Pattern(t)) && f.Commons.HasRecordsIn(t, false) {
 			patterns = append(patterns, exchange.ProgramOf(t))
 		}
 	}
@@ -73,8 +73,8 @@ func (f *Follower) usedPrograms() (patterns []exchange.Pattern) {
 	return append(patterns, f.programs.Patterns()...)
 }
 
-// discardUnused deletes the received records of the programs that a member no longer uses. Some may be from files,
-// which no hub can return, so only the user's own setting deletes any.
+// discardUnused deletes the received records of the programs that a member no longer uses. No hub may be able to
+// return some, so only the user's own setting deletes any.
 func (f *Follower) discardUnused(ctx context.Context) {
 	if !f.KeepsUsedOnly {
 		return
@@ -82,7 +82,7 @@ func (f *Follower) discardUnused(ctx context.Context) {
 	if f.Held() { // a backup has the records of the programs that were asked about, but may lack their list
 		var stored []labels.Label
 		for _, t := range f.Commons.Topics() {
-			if t.Received > 0 {
+			if t.Received > 0 && f.Commons.HasRecordsIn(t.Topic, false) {
 				stored = append(stored, labels.Of(t.Topic))
 			}
 		}
@@ -113,17 +113,21 @@ func (f *Follower) RejoinAsked(ctx context.Context) {
 			}
 		}
 	}
-	for _, t := range topics[:min(len(topics), maxRejoined)] {
-		watchdog.Complain(ctx, f.Logger, "join topic", f.joinForGossip(t))
-	}
+	f.joinForGossip(ctx, topics[:min(len(topics), maxRejoined)])
 }
 
-// joinForGossip joins a topic if the limit allows it. Reconciliation delivers the records of any further ones.
-func (f *Follower) joinForGossip(t model.Topic) error {
-	if err := f.Exchange.Join(t); !errors.Is(err, exchange.ErrTooManyTopics) {
-		return err
+// joinForGossip joins those of some topics whose names peers know already, since they see a node's subscriptions.
+// Reconciliation delivers the first record of any other topic, and the records of those beyond the limit on topics.
+func (f *Follower) joinForGossip(ctx context.Context, topics []model.Topic) {
+	disclosure := f.Exchange.Disclosure()
+	for _, t := range topics {
+		if !disclosure.NamesTopic(t) {
+			continue
+		}
+		if err := f.Exchange.Join(t); !errors.Is(err, exchange.ErrTooManyTopics) {
+			watchdog.Complain(ctx, f.Logger, "join topic", err)
+		}
 	}
-	return nil
 }
 
 // hubsWithEverything returns the connected hubs, unless the home is in several networks and none has the records of all.

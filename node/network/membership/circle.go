@@ -102,6 +102,8 @@ type Circle struct {
 	// changing is held while the next list is made of the one in force and published: two
 	// of one revision would count for nothing. It is taken before mu.
 	changing sync.Mutex
+	// updating is held until [Options.Changed] has returned. It is taken after changing, and before mu.
+	updating sync.Mutex
 	// mu is held while the state is made anew.
 	mu sync.Mutex
 	// known is what was read before, so that each record is read and verified once.
@@ -203,8 +205,10 @@ func (c *Circle) Run(ctx context.Context) {
 	}
 }
 
-// Update takes over what the commons say now.
+// Update takes over what the commons say now. That is in effect when it returns, even if another call has found the change.
 func (c *Circle) Update(ctx context.Context) error {
+	c.updating.Lock()
+	defer c.updating.Unlock()
 	changed, err := c.update()
 	if changed {
 		c.Changed(ctx)

@@ -97,6 +97,9 @@ func (n *Network) decide(c network.Conn) error {
 		n.logger.Error("cannot save the home's networks, so no records are exchanged with a peer", "peer", c.RemotePeer(), "error", err)
 		return err
 	}
+	if n.keepApart != nil && !n.Forwards() {
+		n.keepApart()
+	}
 	n.remember(c.RemotePeer())
 	n.followExclusions(c.RemotePeer(), hello)
 	n.learnHubs(hello)

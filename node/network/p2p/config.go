@@ -63,13 +63,16 @@ type Config struct {
 	Role Role
 	// Listen lists the multiaddresses to listen on. Empty means TCP and QUIC on all IPv4 interfaces.
 	Listen []string
-	// AnyPortIfTaken replaces a port of Listen that another process has by a free one.
-	AnyPortIfTaken bool
 	// ListenIfAvailable lists further addresses, which are skipped if the machine cannot listen on them.
 	ListenIfAvailable []string
 	// DialOnly disables listening. The node can then be reached only through its
 	// relays.
 	DialOnly bool
+	// Standby lists the addresses on which a DialOnly node listens after all, once others need to reach it; see
+	// [Network.OpenPort]. All but the first are skipped if the machine cannot listen on them.
+	Standby []string
+	// Awaited reports that others need to reach the node from its start. So do the members that it remembers.
+	Awaited bool
 	// Announce lists the addresses to advertise to peers. If it is empty, the listen addresses are
 	// advertised.
 	Announce []string
@@ -83,7 +86,7 @@ type Config struct {
 	// Relays lists the hubs through which peers can reach this node, as multiaddresses that end in
 	// /p2p/<peer id>. Only a node that cannot be dialled directly needs relays. A hub must not have any.
 	Relays []string
-	// MDNS finds peers on the local network.
+	// MDNS finds the peers of the node's networks on the local network, if the node listens.
 	MDNS bool
 	// MDNSService overrides [DefaultMDNSService].
 	MDNSService string
@@ -137,6 +140,7 @@ type settings struct {
 	Config
 	listen, announce  []ma.Multiaddr
 	listenIfAvailable []ma.Multiaddr
+	standby           []ma.Multiaddr
 	bootstrap, relays []peer.AddrInfo
 	names             []string
 	allow             []peer.ID
@@ -180,6 +184,9 @@ func (c Config) parse() (settings, error) {
 		return s, err
 	}
 	if s.listenIfAvailable, err = parseAddrs("listen", c.ListenIfAvailable); err != nil {
+		return s, err
+	}
+	if s.standby, err = parseAddrs("listen", c.Standby); err != nil {
 		return s, err
 	}
 	if s.announce, err = parseAddrs("announce", c.Announce); err != nil {

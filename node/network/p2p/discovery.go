@@ -16,8 +16,7 @@ import (
 const (
 	// dhtPrefix is the protocol prefix that separates Karasu's DHT from the public IPFS DHT.
 	dhtPrefix protocol.ID = "/karasu"
-	// memberMDNSService is the mDNS service name of an open network's hubs and members. It hides them from
-	// neighbours of older releases, which cannot say that they have joined nothing.
+	// memberMDNSService is the mDNS service name of an open network's hubs and members.
 	memberMDNSService = "_karasu-member._udp"
 )
 
@@ -31,7 +30,7 @@ func (n *Network) startDiscovery() error {
 		switch {
 		case n.settings.Role == Hub:
 			mode = dht.ModeServer
-		case n.settings.DialOnly:
+		case !n.listens():
 			mode = dht.ModeClient
 		}
 		d, err := dht.New(boundedHost{n.host, n.admitToDHT},
@@ -50,7 +49,8 @@ func (n *Network) startDiscovery() error {
 		}
 		n.dht = d
 	}
-	if n.settings.MDNS && !n.position().Withdrawn() {
+	// Multicast DNS opens a port, and only helps the nodes of one network to find each other.
+	if p := n.position(); n.settings.MDNS && n.listens() && !p.Alone() && !p.Withdrawn() {
 		s := mdns.NewMdnsService(n.host, n.mdnsService(), newMDNSDialer(n.dialNeighbour))
 		if err := s.Start(); err != nil {
 			// Carry on without mDNS. Containers and cloud networks often lack multicast, and the other
@@ -64,10 +64,10 @@ func (n *Network) startDiscovery() error {
 }
 
 func (n *Network) mdnsService() string {
-	switch p := n.position(); {
+	switch {
 	case n.settings.MDNSService != "":
 		return n.settings.MDNSService
-	case p.Local(), p.Closed:
+	case n.isClosed():
 		return DefaultMDNSService
 	}
 	return memberMDNSService

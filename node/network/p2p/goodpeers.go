@@ -97,6 +97,12 @@ func loadGoodPeers(path string) (*goodPeers, error) {
 	return g, nil
 }
 
+// RememberedPeers returns the peers with an address in the file at [Config.GoodPeersPath].
+func RememberedPeers(path string) ([]peer.AddrInfo, error) {
+	g, err := loadGoodPeers(path)
+	return g.infos(), err
+}
+
 // isEarlier reports whether a peer was remembered at the upgrade from a release without a boundary.
 func (g *goodPeers) isEarlier(id peer.ID) bool {
 	g.mu.Lock()

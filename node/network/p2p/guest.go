@@ -2,12 +2,14 @@ package p2p
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/pnet"
@@ -128,4 +130,24 @@ func (s guestStream) SetProtocol(id protocol.ID) error {
 		return ErrNotAllowed
 	}
 	return s.StreamManagementScope.SetProtocol(id)
+}
+
+// Visit connects to a peer with a throwaway key, and lets use open streams to it. The peer need not be in any of the
+// caller's networks, and learns only its IP address and what use sends.
+func Visit(ctx context.Context, to peer.AddrInfo, use func(host.Host) error) error {
+	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
+	if err != nil {
+		return err
+	}
+	n, err := New(ctx, key, Config{DialOnly: true}, nil)
+	if err != nil {
+		return err
+	}
+	defer n.Close() //nolint:errcheck // the temporary host has no state to save
+	defer context.AfterFunc(ctx, func() { _ = n.Close() })()
+	n.chosen.Store(to.ID, true)
+	if err := n.host.Connect(ctx, to); err != nil {
+		return fmt.Errorf("connect to %s: %w", to.ID, err)
+	}
+	return use(n.Host())
 }

@@ -1,14 +1,61 @@
 package p2p
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"syscall"
 
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	ma "github.com/multiformats/go-multiaddr"
 )
+
+// startListening opens the addresses with which the node starts.
+func (n *Network) startListening() error {
+	for _, a := range n.settings.listen {
+		if err := n.listen(a); err != nil {
+			return err
+		}
+	}
+	n.listenIfAvailable(n.settings.listenIfAvailable)
+	hasMembers := len(n.memory.Members()) > 0 && !n.isClosed() // a circle shuts out the earlier ones
+	if n.settings.Awaited || hasMembers {
+		if err := n.OpenPort(); err != nil { // the owner has not asked for this port, so the daemon must start without it
+			n.logger.Warn("peers cannot reach this home; set network.listen in config.toml", "error", err)
+		}
+	}
+	return nil
+}
+
+// OpenPort listens on [Config.Standby], unless the node listens already.
+func (n *Network) OpenPort() error {
+	n.opening.Lock()
+	defer n.opening.Unlock()
+	standby := n.settings.standby
+	if len(standby) == 0 || n.listens() {
+		return nil
+	}
+	err := n.listen(standby[0])
+	n.portTaken.Store(err != nil)
+	if err == nil {
+		n.listenIfAvailable(standby[1:])
+	}
+	return err
+}
+
+// PortTaken reports whether the latest [Network.OpenPort] has failed.
+func (n *Network) PortTaken() bool { return n.portTaken.Load() }
+
+// listens reports whether the node has a port of its own.
+func (n *Network) listens() bool {
+	return slices.ContainsFunc(n.host.Network().ListenAddresses(), func(a ma.Multiaddr) bool { return !isCircuit(a) })
+}
+
+func (n *Network) listenIfAvailable(addrs []ma.Multiaddr) {
+	for _, a := range addrs {
+		if err := n.listen(a); err != nil {
+			n.logger.Info("not listening on an optional address", "reason", err)
+		}
+	}
+}
 
 // listen opens one address. The swarm's own Listen hides the cause of a failure, and reports none as long as
 // one of several addresses works.
@@ -17,33 +64,8 @@ func (n *Network) listen(addr ma.Multiaddr) error {
 	if !isSwarm {
 		return fmt.Errorf("unexpected network %T", n.host.Network())
 	}
-	err := listener.AddListenAddr(addr)
-	if !n.settings.AnyPortIfTaken || !errors.Is(err, syscall.EADDRINUSE) {
-		return err
+	if err := listener.AddListenAddr(addr); err != nil {
+		return fmt.Errorf("listen on %s: %w", addr, err)
 	}
-	n.logger.Warn("the default port is taken, so a free one is used; set network.listen for a fixed address", "address", addr)
-	n.portTaken.Store(true)
-	free, err := withAnyPort(addr)
-	if err != nil {
-		return err
-	}
-	return listener.AddListenAddr(free)
-}
-
-// PortTaken reports whether the node listens on a free port because of [Config.AnyPortIfTaken].
-func (n *Network) PortTaken() bool { return n.portTaken.Load() }
-
-func withAnyPort(addr ma.Multiaddr) (ma.Multiaddr, error) {
-	free := slices.Clone(addr)
-	for i, part := range addr {
-		if part.Code() != ma.P_TCP && part.Code() != ma.P_UDP {
-			continue
-		}
-		port, err := ma.NewComponent(part.Protocol().Name, "0")
-		if err != nil {
-			return nil, err
-		}
-		free[i] = *port
-	}
-	return free, nil
+	return nil
 }

@@ -44,6 +44,8 @@ type Network struct {
 	reachability atomic.Int32
 	// portTaken is the result of PortTaken.
 	portTaken atomic.Bool
+	// opening is held during OpenPort.
+	opening sync.Mutex
 	// resets counts the calls of Reset.
 	resets atomic.Int64
 	// redialNow wakes redialLoop.
@@ -68,6 +70,8 @@ type Network struct {
 	// listedHubs holds the hubs that were passed to Restrict.
 	listedHubs atomic.Pointer[[]peer.ID]
 	exclusions exclusions
+	// keepApart is the function that was passed to KeepApartBy, or nil.
+	keepApart func()
 	// storesAll is the function that was passed to RelyOn.
 	storesAll atomic.Pointer[func(peer.ID) bool]
 
@@ -173,15 +177,8 @@ func (n *Network) Start(ctx context.Context) error {
 	n.reach = sub
 	n.loops.Go(func() { n.watchReachability(sub) })
 	n.host.SetStreamHandler(clockProtocol, serveClock)
-	for _, a := range n.settings.listen {
-		if err := n.listen(a); err != nil {
-			return fmt.Errorf("listen on %s: %w", a, err)
-		}
-	}
-	for _, a := range n.settings.listenIfAvailable {
-		if err := n.listen(a); err != nil {
-			n.logger.Info("not listening on an optional address", "address", a, "reason", err)
-		}
+	if err := n.startListening(); err != nil {
+		return err
 	}
 	if len(n.settings.relays) > 0 {
 		if err := n.host.Network().Listen(everyCircuit); err != nil {
@@ -203,7 +200,9 @@ func (n *Network) Start(ctx context.Context) error {
 	if n.dht != nil {
 		n.loops.Go(n.rendezvousLoop)
 	}
-	n.logger.Info("listening", "peer", n.host.ID(), "addresses", n.Addrs())
+	if n.listens() {
+		n.logger.Info("listening", "peer", n.host.ID(), "addresses", n.Addrs())
+	}
 	return nil
 }
 

@@ -22,6 +22,8 @@ type Position struct {
 	Forwards bool
 	// Withdrawn reports that the home has left its network, and exchanges with nobody.
 	Withdrawn bool
+	// Alone reports that the home has neither joined nor founded a network.
+	Alone bool
 	// Unjoined is the name or address of a network that the home used to reach without having joined it.
 	Unjoined string
 	// Indirect has the community names, or else the peer ids, that get the node's records only through a peer that it
@@ -34,12 +36,12 @@ type Position struct {
 // Position returns the node's current place among the networks.
 func (n *Network) Position() Position {
 	p := n.position()
-	out := Position{Joined: n.settings.joined(), Several: p.Several, Forwards: p.Forwards, Withdrawn: p.Withdrawn()}
+	out := Position{Joined: n.settings.joined(), Several: p.Several, Forwards: p.Forwards, Withdrawn: p.Withdrawn(), Alone: p.Alone()}
 	out.Former = NamesAmong(p.Former)
 	if !p.Closed {
 		out.Indirect, out.Unasked = NamesAmong(p.Indirect()), NamesAmong(p.Beyond)
 	}
-	if p.Local() {
+	if p.Alone() {
 		out.Unjoined = n.memory.Unjoined()
 	}
 	return out
@@ -87,6 +89,10 @@ func (n *Network) Members() []string { return n.memory.Members() }
 // Forwards returns [Position.Forwards].
 func (n *Network) Forwards() bool { return n.position().Forwards }
 
+// KeepApartBy must precede Start. While the node does not forward, hide is called before each peer is admitted, since
+// that peer may be the first of a second network. It must be safe for concurrent use.
+func (n *Network) KeepApartBy(hide func()) { n.keepApart = hide }
+
 func (n *Network) position() boundary.Position {
 	joined := n.settings.joined()
 	for _, state := range n.names.all() {
@@ -130,8 +136,6 @@ func (n *Network) noteSource(id peer.ID, other boundary.Peer, position boundary.
 		return err
 	}
 	switch {
-	case position.Local():
-		return n.memory.NoteNeighbour(other)
 	case n.isConfigured(id):
 		return n.noteConfigured(other, position)
 	case n.HasJoined(id):
@@ -179,7 +183,7 @@ func (n *Network) noteOutsider(c network.Conn, other boundary.Peer, position bou
 		}
 	}
 	wasKnown := n.good.forget(c.RemotePeer())
-	neverJoined := position.Local() && position.Forwards
+	neverJoined := position.Alone() && position.Forwards
 	inNetwork := other.Hub || len(other.Hello.GetJoined()) > 0
 	if !wasKnown || !neverJoined || !inNetwork {
 		return

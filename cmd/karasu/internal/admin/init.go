@@ -24,9 +24,9 @@ import (
 type InitCmd struct {
 	Org        string        `help:"Set the organisation name that peers see. Required, except with --personal." placeholder:"NAME"`
 	Personal   bool          `help:"Create a home for one person: it opens no port, and commands start its daemon when they need it."`
-	Listen     []string      `help:"Listen on this multiaddr. Default: TCP and QUIC on port 4747, or on a free port if that is taken." placeholder:"ADDR"`
+	Listen     []string      `help:"Listen on this multiaddr, where others can join this home. Default: no port, or for a hub TCP and QUIC on port 4747." placeholder:"ADDR"`
 	Bootstrap  []string      `help:"Connect to a community by its host name, or to a peer by a multiaddr ending in /p2p/<peer id>, as printed by karasu status." placeholder:"ADDR"`
-	Hub        bool          `help:"Relay for peers behind NAT and accept more connections. Others must be able to reach this node."`
+	Hub        bool          `help:"Found an open community: anyone who can reach this node may join, read and publish. It also relays for peers behind NAT."`
 	Local      bool          `help:"Disable peer discovery (mDNS and DHT); connect only to --bootstrap peers."`
 	Share      report.Policy `help:"Choose what to publish: off, summaries, models or both. Default: both." words:"off,summaries,models,both" placeholder:"POLICY"`
 	AllMethods bool          `name:"share-all-methods" help:"Also publish the records for predict, checkpoint and elastic, which reveal runtimes in seconds, sizes and numeric arguments."`
@@ -112,12 +112,26 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 			return
 		}
 		fmt.Fprintln(w)
+		c.printAccess(w)
 		sharecmd.PrintRevealed(w, methods)
 		if c.joins() && !known {
 			fmt.Fprintln(w, report.LastingNotice)
 		}
 		fmt.Fprintf(w, "Next: %s\n", a.DaemonCommand())
 	})
+}
+
+// printAccess says who can exchange records with the new home.
+func (c InitCmd) printAccess(w *bytes.Buffer) {
+	switch {
+	case c.Hub || len(c.Listen) > 0:
+		fmt.Fprintln(w, "This home is open: anyone who can reach it may join, read and publish.")
+		if len(c.Bootstrap) == 0 {
+			fmt.Fprintln(w, "To admit only your partners, found a circle: karasu invite PARTNER --circle NAME")
+		}
+	case len(c.Bootstrap) == 0:
+		fmt.Fprintln(w, "It opens no port, and has no peers until you run karasu invite or karasu join.")
+	}
 }
 
 // joins reports that the new home is part of a network from the start.

@@ -14,7 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 )
 
-var errNoAddress = errors.New("this daemon has no address that others can join; create a hub with: karasu init --org NAME --hub")
+var errNoAddress = errors.New("this daemon has no address that others can join; invite a partner with karasu invite, or create an open hub with: karasu init --org NAME --hub")
 
 // reach says from where an address can be dialled. A larger value is better.
 type reach int

@@ -143,9 +143,6 @@ func printNotFollowed(w *bytes.Buffer, m *karasuv1.ListIgnoredResponse) {
 	for _, e := range m.GetNotFollowed() {
 		fmt.Fprintf(w, "Hub %s excludes %s, which this node does not follow.\n", e.GetHub(), subjectOf(e))
 	}
-	if len(m.GetNotFollowed()) > 0 && !m.GetFollowsHubs() {
-		fmt.Fprintln(w, "To follow your hubs, set follow_hubs = true under [network] in config.toml, and restart the daemon.")
-	}
 }
 
 func subjectOf(e *karasuv1.IgnoredEvidence) string {

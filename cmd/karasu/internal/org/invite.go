@@ -2,8 +2,8 @@ package org
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,7 +41,8 @@ type inviteCreateCmd struct {
 // Help implements kong's interface for examples.
 func (inviteCreateCmd) Help() string {
 	return `Prints a karasu join command to send privately: whoever runs it first becomes a member.
-This daemon must be running and reachable at that time.
+This daemon must be running and reachable at that time, so it opens port 4747 unless
+config.toml sets network.listen.
 
 Examples:
 
@@ -62,13 +63,6 @@ func (c inviteCreateCmd) Run(a *cmdutil.App) error {
 	conn, err := a.Conn()
 	if err != nil {
 		return err
-	}
-	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
-	if err != nil {
-		return err
-	}
-	if status.GetDefaultPortTaken() {
-		return errors.New("members need a fixed address, and another process has the default port; set network.listen in config.toml and restart the daemon")
 	}
 	if err := c.found(a, conn); err != nil {
 		return err
@@ -122,8 +116,13 @@ func (c inviteCreateCmd) found(a *cmdutil.App, conn *client.Conn) error {
 	if err != nil {
 		return err
 	}
+	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+	if err != nil {
+		return err
+	}
+	hasPort := slices.ContainsFunc(status.GetAddresses(), func(address string) bool { return !strings.Contains(address, "/p2p-circuit") })
 	lasting := makesLasting(home)
-	removed, err := invite.Found(home, c.Circle)
+	removed, err := invite.Found(home, c.Circle, hasPort)
 	if err != nil {
 		return err
 	}
