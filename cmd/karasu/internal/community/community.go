@@ -88,6 +88,22 @@ func Visit(ctx context.Context, arguments []string, psk pnet.PSK) (*Community, e
 	return c, nil
 }
 
+// CheckAddresses fails unless each peer answers at one of its full addresses. It need not be open to strangers.
+func CheckAddresses(ctx context.Context, addresses []string, psk pnet.PSK) error {
+	c, err := find(ctx, addresses)
+	if err != nil {
+		return err
+	}
+	for _, hub := range c.Hubs {
+		_, err := p2p.AskOverview(ctx, psk, hub.AddrInfo)
+		hasProvedKey := err == nil || errors.Is(err, p2p.ErrRejected) || errors.Is(err, p2p.ErrNoOverview)
+		if !hasProvedKey {
+			return fmt.Errorf("cannot reach %s at its new address (%w)", hub.ID, err)
+		}
+	}
+	return nil
+}
+
 func find(ctx context.Context, arguments []string) (*Community, error) {
 	if name, ok := p2p.ParseName(arguments[0]); ok && len(arguments) == 1 {
 		return resolve(ctx, name)
