@@ -92,6 +92,9 @@ func (s stretch) level() float64 {
 
 // removeDrift takes a steady trend out of the runs, if the stretches show it clearly and it adds up to a change.
 func removeDrift(runs []*measurement, stretches []stretch) {
+	if !canShowDrift(runs, stretches) {
+		return
+	}
 	repeats, hours := 0, hoursOf(runs)
 	// These are the sums of a least-squares line with one slope, and an intercept for each stretch.
 	var xx, xy, yy float64
@@ -122,6 +125,16 @@ func removeDrift(runs []*measurement, stretches []stretch) {
 		r.measured -= slope * hours[i]
 		r.converted -= slope * hours[i]
 	}
+}
+
+// canShowDrift reports whether some stretch reaches over enough runs to speak for all. The few repeats in each cell of a
+// benchmark may have a trend of their own, such as a cache that warms up, which begins again in the next cell.
+func canShowDrift(runs []*measurement, stretches []stretch) bool {
+	const maxExtrapolation = 20
+	return slices.ContainsFunc(stretches, func(s stretch) bool {
+		reach := s.last().index - s[0].index + 1
+		return reach > briefStay && reach*maxExtrapolation >= len(runs)
+	})
 }
 
 // hoursOf returns each run's time since the first. A long pause counts as a usual one, since nothing shows a trend in it.

@@ -309,3 +309,19 @@ func TestEachSizeIsPublishedOrNamedAsLeftOut(t *testing.T) {
 		}
 	}
 }
+
+// Each size's repeats get a little faster, as they do while a cache warms up. That is no drift of the job.
+func TestATrendWithinABenchmarksRepeatsIsNotExtrapolated(t *testing.T) {
+	for i := range 20 {
+		j := newCliffJob(i, 0.002)
+		for _, nodes := range j.benchmark {
+			for repeat := range 5 {
+				j.factor = 1.04 - 0.02*float64(repeat)
+				j.runAfter(time.Hour, nodes)
+			}
+		}
+		if sizes, worst := j.published(); len(sizes) != len(j.benchmark) || worst > 2*share.LogStep {
+			t.Errorf("benchmark %d: %d of %d sizes; a ratio is off by a factor of %.2f", i, len(sizes), len(j.benchmark), math.Exp(worst))
+		}
+	}
+}
