@@ -103,7 +103,7 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, c.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
 	}
 	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat && !doubt.AreTooShort(main) { // a flat curve includes a rise
-		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints)...)
+		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints, main)...)
 	}
 	v.Doubts = append(v.Doubts, doubt.OfGPUs(doubt.NamedGPUsOf(main).Complete(measured.FittedPoints))...)
 	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)

@@ -137,7 +137,7 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	if slices.ContainsFunc(open, func(f finding) bool { return f.Kind == doubt.Inverted }) && curve.points != nil {
 		kept, hadAgreed = s.onPublishedMachines(kept, curve.points)
 	}
-	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic())))+len(doubt.OfSlowdown(curve.points)) == 0
+	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic())))+len(doubt.OfSlowdown(curve.points, nil)) == 0
 	isOfCurve := func(d doubt.Doubt) bool {
 		return !d.Source.Exists() && (d.Kind != doubt.Inverted || hadAgreed || open[0].replaced)
 	}

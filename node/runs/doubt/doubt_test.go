@@ -117,7 +117,7 @@ func TestASizeThatIsFarSlowerThanASmallerOne(t *testing.T) {
 		"past the optimum":               {doubling(100, 60, 70, 140), false},
 		"a stopped smaller size":         {firstStopped(doubling(20, 100, 60)), false},
 	} {
-		if got := OfSlowdown(c.points); (len(got) > 0) != c.isDoubtful {
+		if got := OfSlowdown(c.points, nil); (len(got) > 0) != c.isDoubtful {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -136,6 +136,38 @@ func TestAFlatCurveExemptsOnlyTheSizesThatAreAboutAsFast(t *testing.T) {
 	} {
 		if got := ExemptionsOf([]model.Run{miscounted}, points).From(Flat); got != nil {
 			t.Errorf("%s: %v are exempt", name, got)
+		}
+	}
+}
+
+// runsOn returns completed runs on a point's size.
+func runsOn(p model.Point, seconds ...float64) (runs []model.Run) {
+	for _, s := range seconds {
+		runs = append(runs, model.Run{Configuration: p.Configuration, RuntimeSeconds: s, Outcome: model.OK})
+	}
+	return runs
+}
+
+func TestASlowdownCountsOnlyIfTheRunsShowIt(t *testing.T) {
+	acrossTypes := append(doubling(100), larger(doubling(1100))...)
+	acrossTypes[1].OK = 2
+	for name, points := range map[string][]model.Point{"one type": doubling(100, 400), "two types": acrossTypes} {
+		small, large := points[0], points[1]
+		for _, c := range []struct {
+			onLarge    []float64
+			isDoubtful bool
+		}{
+			{[]float64{1100, 1200, 1150}, true},
+			{[]float64{1100, 1200, 90}, true}, // one early exit
+			{[]float64{1100, 1200, 1150, 90, 80}, false},
+		} {
+			runs := append(runsOn(small, 100, 105), runsOn(large, c.onLarge...)...)
+			if got := OfSlowdown(points, runs); (len(got) > 0) != c.isDoubtful {
+				t.Errorf("%s, %v: got %v", name, c.onLarge, got)
+			}
+			if isExempt := slices.Contains(ExemptionsOf(runs, points).AsFast, large.Configuration.String()); isExempt == c.isDoubtful {
+				t.Errorf("%s, %v: the larger size is exempt: %t", name, c.onLarge, isExempt)
+			}
 		}
 	}
 }

@@ -42,14 +42,13 @@ func ExemptionsOf(runs []model.Run, points []model.Point) (e Exemptions) {
 	e.Gradual = gradualSizes(points)
 	completed := slices.DeleteFunc(slices.Clone(points), func(p model.Point) bool { return p.OK == 0 })
 	cores := func(p model.Point) float64 { return float64(p.Configuration.ScaleOut) * max(p.Resources.VCPUs, 1) }
+	seen := observe(runs)
 	for _, p := range completed {
-		fastest := math.Inf(1)
-		for _, other := range completed {
-			if other.Configuration != p.Configuration && cores(other) <= cores(p) {
-				fastest = min(fastest, other.LogRuntime)
-			}
+		isFarFaster := func(other model.Point) bool {
+			isNoLarger := other.Configuration != p.Configuration && cores(other) <= cores(p)
+			return isNoLarger && p.LogRuntime-other.LogRuntime > math.Log(aboutAsFast) && !seen.keepsUp(p.Configuration, other.Configuration)
 		}
-		if isSmallest := math.IsInf(fastest, 1); isSmallest || math.Abs(p.LogRuntime-fastest) <= math.Log(aboutAsFast) {
+		if !slices.ContainsFunc(completed, isFarFaster) {
 			e.AsFast = append(e.AsFast, p.Configuration.String())
 		}
 	}

@@ -15,29 +15,30 @@ const minSlowdownAcrossTypes = 10
 
 // OfSlowdown doubts a curve on which a size is several times as slow as a smaller one, as it is if the job crashes on
 // that one without an exit code. A quarter of the machine types suffices, since the others may have enough memory
-// on any size. Among dozens of types, one such run is chance.
-func OfSlowdown(points []model.Point) []Doubt {
-	curves := curvesOf(points)
+// on any size. Among dozens of types, one such run is chance. The runs are those of the points, or nil.
+func OfSlowdown(points []model.Point, runs []model.Run) []Doubt {
+	curves, seen := curvesOf(points), observe(runs)
 	var found []Doubt
 	for _, c := range curves {
-		if d, isRising := c.rising(); isRising {
+		if d, isRising := c.rising(seen); isRising {
 			found = append(found, d)
 		}
 	}
 	if len(found) == 0 || 4*len(found) < len(curves) {
-		return ofSlowdownAcrossTypes(model.Runtimes(points))
+		return ofSlowdownAcrossTypes(model.Runtimes(points), seen)
 	}
 	return found[:1]
 }
 
 // ofSlowdownAcrossTypes doubts a size that is repeatedly far slower than one of another machine type, although it has at
 // least as many cores and as much memory. GPUs have their own check.
-func ofSlowdownAcrossTypes(points []model.Point) []Doubt {
+func ofSlowdownAcrossTypes(points []model.Point, seen observed) []Doubt {
 	for _, slow := range points {
 		for _, fast := range points {
 			slowdown := math.Exp(slow.LogRuntime - fast.LogRuntime)
 			isOtherType := slow.Configuration.MachineType != fast.Configuration.MachineType
-			if isOtherType && slow.OK > 1 && fast.OK > 0 && slowdown >= minSlowdownAcrossTypes && hasAtLeast(slow, fast) {
+			isRepeatedlySlower := slow.OK > 1 && fast.OK > 0 && slowdown >= minSlowdownAcrossTypes
+			if isOtherType && isRepeatedlySlower && hasAtLeast(slow, fast) && !seen.keepsUp(slow.Configuration, fast.Configuration) {
 				return []Doubt{slowdownOf(slow, fast, slowdown)}
 			}
 		}
@@ -58,11 +59,11 @@ func slowdownOf(slow, fast model.Point, slowdown float64) Doubt {
 	return Doubt{Kind: Rising, Finding: finding}
 }
 
-func (c curve) rising() (_ Doubt, doubtful bool) {
+func (c curve) rising(seen observed) (_ Doubt, doubtful bool) {
 	fast, slow := 0, 0
 	for smaller := range c {
 		for larger := smaller + 1; larger < len(c) && c[smaller].OK > 0; larger++ {
-			if c.speedUp(larger, smaller) > c.speedUp(slow, fast) {
+			if c.speedUp(larger, smaller) > c.speedUp(slow, fast) && !seen.keepsUp(c[larger].Configuration, c[smaller].Configuration) {
 				fast, slow = smaller, larger
 			}
 		}
