@@ -79,3 +79,21 @@ func TestLivesOfAJobThatCrashesUnseen(t *testing.T) {
 		})
 	}
 }
+
+// A crash on the smallest size makes a job seem too cheap for a second trial.
+func TestASingleTrialThatCrashesUnseenIsNoResult(t *testing.T) {
+	home := startLocal(t)
+	for name, c := range map[string]struct {
+		onOne, onFour fatedRun
+		best          string
+	}{
+		"one-crash":   {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 5500, completes}, ""},
+		"two-crashes": {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 20, crashesUnseen}, ""},
+		"short-job":   {fatedRun{1, 20, completes}, fatedRun{4, 9, completes}, "1xm5.xlarge"},
+	} {
+		j := home.overwrites(name, []fatedRun{c.onOne, c.onFour}, 0)
+		if s := j.search("--nodes 1,4"); s.Best != c.best {
+			t.Errorf("%s: after %v, the search names %q\n%s", name, j.runs(), s.Best, s.notes)
+		}
+	}
+}
