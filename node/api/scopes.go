@@ -102,6 +102,7 @@ var procedureScopes = map[string][]Scope{
 
 	rpc.TuneServiceUpdateTuningProcedure:           {ScopeAdmin, ScopeUser},
 	rpc.KarasuServiceDeleteRunsProcedure:           {ScopeAdmin, ScopeUser},
+	rpc.CorrectionServiceFindMovedRowsProcedure:    {ScopeRead, ScopeUser},
 	rpc.CorrectionServiceReplaceRunsProcedure:      {ScopeAdmin, ScopeUser},
 	rpc.KarasuServiceApplyRulesProcedure:           {ScopeAdmin},
 	rpc.KarasuServiceStartSearchProcedure:          {ScopeAdmin, ScopeUser},

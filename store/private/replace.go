@@ -24,8 +24,8 @@ type Replacement struct {
 type Replaced struct {
 	// Unchanged counts the new versions that were stored already.
 	Deleted, Added, Unchanged int
-	// Kept are the IDs of runs whose replacements were not applied: those with a stored execution, which a new
-	// version could not bring back, and those for which [DB.restatesMovedRuns] is true.
+	// Kept are the IDs of runs whose replacements were not applied. They have a stored execution, which a new
+	// version could not bring back.
 	Kept []string
 }
 
@@ -40,19 +40,10 @@ func (d *DB) ReplaceRuns(ctx context.Context, replacements []Replacement) (Repla
 	if err != nil {
 		return Replaced{}, err
 	}
-	var restated []string
-	clean = slices.DeleteFunc(clean, func(r Replacement) bool {
-		if !r.KeepsOld || !d.restatesMovedRuns(r) {
-			return false
-		}
-		restated = append(restated, r.IDs...)
-		return true
-	})
 	var done Replaced
 	var jobs []string
 	err = d.update(func(t *indexTxn) (err error) {
 		done, err = replaceRuns(t, clean)
-		done.Kept = append(done.Kept, restated...)
 		for _, e := range t.changed {
 			jobs = append(jobs, e.names.Job)
 		}
@@ -65,12 +56,6 @@ func (d *DB) ReplaceRuns(ctx context.Context, replacements []Replacement) (Repla
 		d.kv.Notify()
 	}
 	return done, d.resizeJobs(ctx, slices.Compact(slices.Sorted(slices.Values(jobs)))...)
-}
-
-// restatesMovedRuns reports whether the new versions are the old runs as they were before the user changed their job.
-// An unchanged table corrects nothing, so it must not undo that change.
-func (d *DB) restatesMovedRuns(r Replacement) bool {
-	return !slices.ContainsFunc(r.Runs, func(row model.Run) bool { return !slices.Contains(r.IDs, d.AfterMoves(row, false).ID()) })
 }
 
 // validateReplacements returns the replacements with their runs normalised.

@@ -60,6 +60,7 @@ var (
 		{"Recommend", siteSettings}, {"Recommend", `{"settings":{"workload":` + namesJob + `}}`},
 		{"Predict", `{"target":{` + siteLabels + `},"machine_type":"m5.xlarge","nodes":4}`},
 		{"Sweep", `{"target":{` + siteLabels + `,"arguments":[{"name":"k","number":1}]},"machine_types":["m5.xlarge"],"nodes":[2,4]}`},
+		{"FindMovedRows", `{"rows":[` + siteRun + `]}`},
 		{"ResizeDefinition", `{"format":"spark-conf","definition":"{\"spark.executor.instances\":\"4\"}"}`},
 	}
 	userChanges = []userRequest{

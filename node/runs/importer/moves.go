@@ -2,9 +2,13 @@ package importer
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 )
@@ -22,18 +26,42 @@ func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
 func (im *Importer) asMoved(ctx context.Context, rows []model.Run) []model.Run {
 	rows = slices.Clone(rows)
 	for i, row := range rows {
-		if row.Allocation.FromDump { // the store recognises it
-			continue
-		}
-		moved := im.private.AfterMoves(row, false)
-		if moved.Configuration == row.Configuration && moved.Workload.Identity() == row.Workload.Identity() {
-			continue
-		}
-		if stored, err := im.private.GetRun(ctx, moved.ID()); err == nil {
+		if stored, wasMoved := im.movedRun(ctx, row); wasMoved {
 			rows[i] = stored
 		}
 	}
 	return rows
+}
+
+// movedRun returns the stored run of a row, if that has been renamed or relabelled with its job.
+func (im *Importer) movedRun(ctx context.Context, row model.Run) (_ model.Run, wasMoved bool) {
+	if row.Allocation.FromDump { // the store recognises it
+		return row, false
+	}
+	moved := im.private.AfterMoves(row, false)
+	if moved.Configuration == row.Configuration && moved.Workload.Identity() == row.Workload.Identity() {
+		return row, false
+	}
+	stored, err := im.private.GetRun(ctx, moved.ID())
+	return stored, err == nil
+}
+
+// FindMovedRows implements the CorrectionService.
+func (im *Importer) FindMovedRows(ctx context.Context, req *connect.Request[karasuv1.FindMovedRowsRequest]) (*connect.Response[karasuv1.FindMovedRowsResponse], error) {
+	if n := len(req.Msg.GetRows()); n > private.MaxBatch {
+		return nil, fmt.Errorf("%w: %d rows in one request, at most %d", private.ErrBatchTooLarge, n, private.MaxBatch)
+	}
+	rows, err := im.toRuns(req.Msg.GetRows())
+	if err != nil {
+		return nil, err
+	}
+	out := new(karasuv1.FindMovedRowsResponse)
+	for i, row := range rows {
+		if _, wasMoved := im.movedRun(ctx, row); wasMoved {
+			out.Positions = append(out.Positions, uint32(i))
+		}
+	}
+	return connect.NewResponse(out), nil
 }
 
 // nameInLogs returns the name that a job had before the user renamed it.

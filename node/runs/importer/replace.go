@@ -17,10 +17,10 @@ func (im *Importer) ReplaceRuns(ctx context.Context, req *connect.Request[karasu
 	replacements := make([]private.Replacement, len(req.Msg.GetReplacements()))
 	for i, m := range req.Msg.GetReplacements() {
 		var err error
-		if replacements[i], err = im.toReplacement(m); err != nil {
+		if replacements[i].Runs, err = im.toRuns(m.GetRuns()); err != nil {
 			return nil, fmt.Errorf("replacement %d: %w", i+1, err)
 		}
-		replacements[i].Loan, replacements[i].KeepsOld = loanOf(req.Msg), req.Msg.GetKeepsOld()
+		replacements[i].IDs, replacements[i].Loan, replacements[i].KeepsOld = m.GetIds(), loanOf(req.Msg), req.Msg.GetKeepsOld()
 		for k := range replacements[i].Runs {
 			// The machine type that a table lends names a node, whereas that of a search is also its unit.
 			if a := &replacements[i].Runs[k].Allocation; replacements[i].Loan == private.CommandLoan && a.Unit == model.NodeUnit {
@@ -37,16 +37,16 @@ func (im *Importer) ReplaceRuns(ctx context.Context, req *connect.Request[karasu
 	}), nil
 }
 
-func (im *Importer) toReplacement(m *karasuv1.Replacement) (private.Replacement, error) {
-	r := private.Replacement{IDs: m.GetIds()}
-	for _, encoded := range m.GetRuns() {
-		run, err := wire.ToRun(encoded)
+// toRuns validates some rows, and gives their machine types the catalog's spelling.
+func (im *Importer) toRuns(messages []*karasuv1.Run) (runs []model.Run, _ error) {
+	for _, m := range messages {
+		run, err := wire.ToRun(m)
 		if err != nil {
-			return r, err
+			return nil, err
 		}
-		r.Runs = append(r.Runs, run)
+		runs = append(runs, run)
 	}
-	return r, im.spellMachineTypes(r.Runs)
+	return runs, im.spellMachineTypes(runs)
 }
 
 func loanOf(req *karasuv1.ReplaceRunsRequest) private.Loan {

@@ -157,7 +157,7 @@ type ReplaceRunsResponse struct {
 	// New versions that were already stored beside the old ones.
 	Unchanged uint32 `protobuf:"varint,3,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
 	// The runs whose replacements were not applied. They have a stored log, which a new version could not
-	// bring back. With keeps_old, they may also be the same rows after a change of their job.
+	// bring back.
 	KeptIds       []string `protobuf:"bytes,4,rep,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -221,6 +221,96 @@ func (x *ReplaceRunsResponse) GetKeptIds() []string {
 	return nil
 }
 
+type FindMovedRowsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 2,000.
+	Rows          []*Run `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindMovedRowsRequest) Reset() {
+	*x = FindMovedRowsRequest{}
+	mi := &file_karasu_v1_correction_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindMovedRowsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindMovedRowsRequest) ProtoMessage() {}
+
+func (x *FindMovedRowsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_correction_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindMovedRowsRequest.ProtoReflect.Descriptor instead.
+func (*FindMovedRowsRequest) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_correction_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *FindMovedRowsRequest) GetRows() []*Run {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+type FindMovedRowsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The positions of those rows in the request, from 0.
+	Positions     []uint32 `protobuf:"varint,1,rep,packed,name=positions,proto3" json:"positions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindMovedRowsResponse) Reset() {
+	*x = FindMovedRowsResponse{}
+	mi := &file_karasu_v1_correction_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindMovedRowsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindMovedRowsResponse) ProtoMessage() {}
+
+func (x *FindMovedRowsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_correction_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindMovedRowsResponse.ProtoReflect.Descriptor instead.
+func (*FindMovedRowsResponse) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_correction_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *FindMovedRowsResponse) GetPositions() []uint32 {
+	if x != nil {
+		return x.Positions
+	}
+	return nil
+}
+
 var File_karasu_v1_correction_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_correction_proto_rawDesc = "" +
@@ -239,9 +329,14 @@ const file_karasu_v1_correction_proto_rawDesc = "" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
 	"\bimported\x18\x02 \x01(\rR\bimported\x12\x1c\n" +
 	"\tunchanged\x18\x03 \x01(\rR\tunchanged\x12\x19\n" +
-	"\bkept_ids\x18\x04 \x03(\tR\akeptIds2a\n" +
+	"\bkept_ids\x18\x04 \x03(\tR\akeptIds\":\n" +
+	"\x14FindMovedRowsRequest\x12\"\n" +
+	"\x04rows\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04rows\"5\n" +
+	"\x15FindMovedRowsResponse\x12\x1c\n" +
+	"\tpositions\x18\x01 \x03(\rR\tpositions2\xb5\x01\n" +
 	"\x11CorrectionService\x12L\n" +
-	"\vReplaceRuns\x12\x1d.karasu.v1.ReplaceRunsRequest\x1a\x1e.karasu.v1.ReplaceRunsResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\vReplaceRuns\x12\x1d.karasu.v1.ReplaceRunsRequest\x1a\x1e.karasu.v1.ReplaceRunsResponse\x12R\n" +
+	"\rFindMovedRows\x12\x1f.karasu.v1.FindMovedRowsRequest\x1a .karasu.v1.FindMovedRowsResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_correction_proto_rawDescOnce sync.Once
@@ -255,23 +350,28 @@ func file_karasu_v1_correction_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_correction_proto_rawDescData
 }
 
-var file_karasu_v1_correction_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_karasu_v1_correction_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_karasu_v1_correction_proto_goTypes = []any{
-	(*ReplaceRunsRequest)(nil),  // 0: karasu.v1.ReplaceRunsRequest
-	(*Replacement)(nil),         // 1: karasu.v1.Replacement
-	(*ReplaceRunsResponse)(nil), // 2: karasu.v1.ReplaceRunsResponse
-	(*Run)(nil),                 // 3: karasu.v1.Run
+	(*ReplaceRunsRequest)(nil),    // 0: karasu.v1.ReplaceRunsRequest
+	(*Replacement)(nil),           // 1: karasu.v1.Replacement
+	(*ReplaceRunsResponse)(nil),   // 2: karasu.v1.ReplaceRunsResponse
+	(*FindMovedRowsRequest)(nil),  // 3: karasu.v1.FindMovedRowsRequest
+	(*FindMovedRowsResponse)(nil), // 4: karasu.v1.FindMovedRowsResponse
+	(*Run)(nil),                   // 5: karasu.v1.Run
 }
 var file_karasu_v1_correction_proto_depIdxs = []int32{
 	1, // 0: karasu.v1.ReplaceRunsRequest.replacements:type_name -> karasu.v1.Replacement
-	3, // 1: karasu.v1.Replacement.runs:type_name -> karasu.v1.Run
-	0, // 2: karasu.v1.CorrectionService.ReplaceRuns:input_type -> karasu.v1.ReplaceRunsRequest
-	2, // 3: karasu.v1.CorrectionService.ReplaceRuns:output_type -> karasu.v1.ReplaceRunsResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	5, // 1: karasu.v1.Replacement.runs:type_name -> karasu.v1.Run
+	5, // 2: karasu.v1.FindMovedRowsRequest.rows:type_name -> karasu.v1.Run
+	0, // 3: karasu.v1.CorrectionService.ReplaceRuns:input_type -> karasu.v1.ReplaceRunsRequest
+	3, // 4: karasu.v1.CorrectionService.FindMovedRows:input_type -> karasu.v1.FindMovedRowsRequest
+	2, // 5: karasu.v1.CorrectionService.ReplaceRuns:output_type -> karasu.v1.ReplaceRunsResponse
+	4, // 6: karasu.v1.CorrectionService.FindMovedRows:output_type -> karasu.v1.FindMovedRowsResponse
+	5, // [5:7] is the sub-list for method output_type
+	3, // [3:5] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_correction_proto_init() }
@@ -286,7 +386,7 @@ func file_karasu_v1_correction_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_correction_proto_rawDesc), len(file_karasu_v1_correction_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -105,6 +105,9 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 		return err
 	}
 	compared, earlier, err := c.compare(a, daemon, staged, table)
+	if err == nil && !c.Replace {
+		compared.Conflicts, err = withoutMovedRows(a, compared.Conflicts)
+	}
 	mayNotRead := connect.CodeOf(err) == connect.CodePermissionDenied
 	switch {
 	case a.Ctx.Err() != nil:

@@ -44,11 +44,8 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict, ke
 		r.Unchanged += res.Msg.GetUnchanged()
 		isKept := func(id string) bool { return slices.Contains(res.Msg.GetKeptIds(), id) }
 		for i, sent := range request.GetReplacements() {
-			wasKept, mayHaveLog := slices.ContainsFunc(sent.GetIds(), isKept), conflicts[i].Stored[0].Origin != ""
 			switch {
-			case wasKept && keepsOld && !mayHaveLog: // the runs are these rows, after a change of their job
-				r.Unchanged += uint32(len(sent.GetRuns()))
-			case wasKept:
+			case slices.ContainsFunc(sent.GetIds(), isKept):
 				r.addConflict(conflicts[i], keptLog)
 			case keepsOld && conflicts[i].Evidence == conflict.Resized:
 				r.addConflict(conflicts[i], keptResized)
@@ -64,6 +61,34 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict, ke
 		conflicts = conflicts[len(request.GetReplacements()):]
 	}
 	return nil
+}
+
+// withoutMovedRows drops the conflicts in which the stored runs are the table's own rows, after a change of their job. An
+// unchanged table corrects nothing, so only --replace undoes that change.
+func withoutMovedRows(a *cmdutil.App, conflicts []conflict.Conflict) ([]conflict.Conflict, error) {
+	daemon, err := cmdutil.Service(a, karasuv1connect.NewCorrectionServiceClient)
+	if err != nil {
+		return nil, err
+	}
+	var rows []*karasuv1.Run
+	for _, found := range conflicts {
+		for _, row := range found.Rows {
+			rows = append(rows, wire.FromRun(row))
+		}
+	}
+	isMoved := map[string]bool{}
+	for batch := range slices.Chunk(rows, fullRequestRows) {
+		res, err := daemon.FindMovedRows(a.Ctx, connect.NewRequest(&karasuv1.FindMovedRowsRequest{Rows: batch}))
+		if err != nil {
+			return nil, err
+		}
+		for _, at := range res.Msg.GetPositions() {
+			isMoved[batch[at].GetId()] = true
+		}
+	}
+	return slices.DeleteFunc(conflicts, func(found conflict.Conflict) bool {
+		return !slices.ContainsFunc(found.Rows, func(row model.Run) bool { return !isMoved[row.ID()] })
+	}), nil
 }
 
 // onlyUpdatesChecksum reports whether a guessed run is stored again only because other lines of its file have changed.

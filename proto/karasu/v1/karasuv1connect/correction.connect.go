@@ -7,12 +7,13 @@
 package karasuv1connect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
-	v1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+	v1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
 // This is a compile-time assertion to ensure that this generated file and the connect package are
@@ -38,6 +39,9 @@ const (
 	// CorrectionServiceReplaceRunsProcedure is the fully-qualified name of the CorrectionService's
 	// ReplaceRuns RPC.
 	CorrectionServiceReplaceRunsProcedure = "/karasu.v1.CorrectionService/ReplaceRuns"
+	// CorrectionServiceFindMovedRowsProcedure is the fully-qualified name of the CorrectionService's
+	// FindMovedRows RPC.
+	CorrectionServiceFindMovedRowsProcedure = "/karasu.v1.CorrectionService/FindMovedRows"
 )
 
 // CorrectionServiceClient is a client for the karasu.v1.CorrectionService service.
@@ -45,6 +49,9 @@ type CorrectionServiceClient interface {
 	// ReplaceRuns deletes stored runs and stores their new versions in one transaction. After an
 	// error or a crash, either all of the request has taken effect or none of it.
 	ReplaceRuns(context.Context, *connect.Request[v1.ReplaceRunsRequest]) (*connect.Response[v1.ReplaceRunsResponse], error)
+	// FindMovedRows finds the rows of a table that are stored with other names, labels or machine types,
+	// because their job has been changed since. Importing such a row adds nothing.
+	FindMovedRows(context.Context, *connect.Request[v1.FindMovedRowsRequest]) (*connect.Response[v1.FindMovedRowsResponse], error)
 }
 
 // NewCorrectionServiceClient constructs a client for the karasu.v1.CorrectionService service. By
@@ -64,12 +71,19 @@ func NewCorrectionServiceClient(httpClient connect.HTTPClient, baseURL string, o
 			connect.WithSchema(correctionServiceMethods.ByName("ReplaceRuns")),
 			connect.WithClientOptions(opts...),
 		),
+		findMovedRows: connect.NewClient[v1.FindMovedRowsRequest, v1.FindMovedRowsResponse](
+			httpClient,
+			baseURL+CorrectionServiceFindMovedRowsProcedure,
+			connect.WithSchema(correctionServiceMethods.ByName("FindMovedRows")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // correctionServiceClient implements CorrectionServiceClient.
 type correctionServiceClient struct {
-	replaceRuns *connect.Client[v1.ReplaceRunsRequest, v1.ReplaceRunsResponse]
+	replaceRuns   *connect.Client[v1.ReplaceRunsRequest, v1.ReplaceRunsResponse]
+	findMovedRows *connect.Client[v1.FindMovedRowsRequest, v1.FindMovedRowsResponse]
 }
 
 // ReplaceRuns calls karasu.v1.CorrectionService.ReplaceRuns.
@@ -77,11 +91,19 @@ func (c *correctionServiceClient) ReplaceRuns(ctx context.Context, req *connect.
 	return c.replaceRuns.CallUnary(ctx, req)
 }
 
+// FindMovedRows calls karasu.v1.CorrectionService.FindMovedRows.
+func (c *correctionServiceClient) FindMovedRows(ctx context.Context, req *connect.Request[v1.FindMovedRowsRequest]) (*connect.Response[v1.FindMovedRowsResponse], error) {
+	return c.findMovedRows.CallUnary(ctx, req)
+}
+
 // CorrectionServiceHandler is an implementation of the karasu.v1.CorrectionService service.
 type CorrectionServiceHandler interface {
 	// ReplaceRuns deletes stored runs and stores their new versions in one transaction. After an
 	// error or a crash, either all of the request has taken effect or none of it.
 	ReplaceRuns(context.Context, *connect.Request[v1.ReplaceRunsRequest]) (*connect.Response[v1.ReplaceRunsResponse], error)
+	// FindMovedRows finds the rows of a table that are stored with other names, labels or machine types,
+	// because their job has been changed since. Importing such a row adds nothing.
+	FindMovedRows(context.Context, *connect.Request[v1.FindMovedRowsRequest]) (*connect.Response[v1.FindMovedRowsResponse], error)
 }
 
 // NewCorrectionServiceHandler builds an HTTP handler from the service implementation. It returns
@@ -97,10 +119,18 @@ func NewCorrectionServiceHandler(svc CorrectionServiceHandler, opts ...connect.H
 		connect.WithSchema(correctionServiceMethods.ByName("ReplaceRuns")),
 		connect.WithHandlerOptions(opts...),
 	)
+	correctionServiceFindMovedRowsHandler := connect.NewUnaryHandler(
+		CorrectionServiceFindMovedRowsProcedure,
+		svc.FindMovedRows,
+		connect.WithSchema(correctionServiceMethods.ByName("FindMovedRows")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/karasu.v1.CorrectionService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case CorrectionServiceReplaceRunsProcedure:
 			correctionServiceReplaceRunsHandler.ServeHTTP(w, r)
+		case CorrectionServiceFindMovedRowsProcedure:
+			correctionServiceFindMovedRowsHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -112,4 +142,8 @@ type UnimplementedCorrectionServiceHandler struct{}
 
 func (UnimplementedCorrectionServiceHandler) ReplaceRuns(context.Context, *connect.Request[v1.ReplaceRunsRequest]) (*connect.Response[v1.ReplaceRunsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.CorrectionService.ReplaceRuns is not implemented"))
+}
+
+func (UnimplementedCorrectionServiceHandler) FindMovedRows(context.Context, *connect.Request[v1.FindMovedRowsRequest]) (*connect.Response[v1.FindMovedRowsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("karasu.v1.CorrectionService.FindMovedRows is not implemented"))
 }
