@@ -31,6 +31,17 @@ func InDoubtHeadline(kept, suggested *karasuv1.Configuration) string {
 	return Clean(text)
 }
 
+// DescribeDoubtsOfLogs is for the doubts about one job that is not stored, and whose runs therefore cannot be confirmed yet.
+func DescribeDoubtsOfLogs(doubts []*karasuv1.Doubt) string {
+	return Clean(stateDoubts(doubts) + " If they are right, store them with karasu import spark, and confirm them with karasu jobs confirm.")
+}
+
+// IsOnDoubtedSize reports whether an analysis describes a size that was only measured, and that production does not get.
+func IsOnDoubtedSize(j *karasuv1.JobAnalysis) bool {
+	kept := j.GetProduction()
+	return IsInDoubt(j) && (kept.GetMachineType() != j.GetMachineType() || kept.GetScaleOut() != j.GetScaleOut())
+}
+
 // Suggesting returns an answer with the ranking that its runs suggest, whether or not they are in doubt. It is for display only.
 func Suggesting(r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
 	if !r.GetInDoubt() {

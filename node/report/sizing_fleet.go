@@ -184,7 +184,11 @@ func fleetTable(jobs []*karasuv1.JobAnalysis) *Table {
 		} else if a.GetSavingUsd() > 0 && a.MonthlySavingUsd == nil && JobStatus(j) != StatusStopped {
 			saving = Percent(a.GetSavingUsd() / j.GetCostUsd())
 		}
-		t.Add(name, cmp.Or(JobNote(j), Unknown), Number(j.GetRuns()), ClusterSize(j.GetMachineType(), j.GetScaleOut(), j.GetDynamicAllocation()), runtime,
+		size := ClusterSize(j.GetMachineType(), j.GetScaleOut(), j.GetDynamicAllocation())
+		if IsOnDoubtedSize(j) {
+			size = Unknown
+		}
+		t.Add(name, cmp.Or(JobNote(j), Unknown), Number(j.GetRuns()), size, runtime,
 			DescribeCost(j), Spent(j.GetSpend()), Optional(j.IdleShare, Percent), AdviceLabel(j), predicted, saving)
 	}
 	return t.HideUnknown("NOTE", "SPENT", "IDLE", "PREDICTED", "SAVING")

@@ -29,6 +29,8 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	switch failing := failingSize(j); {
 	case failing != "":
 		fmt.Fprintf(w, "\nNow:       %s: failed\nBefore:    ", failing)
+	case IsOnDoubtedSize(j):
+		w.WriteString("\nMeasured:  ")
 	case lacksResult(j):
 		w.WriteString("\nResult:    ")
 	default:

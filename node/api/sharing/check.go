@@ -22,11 +22,26 @@ type Checker struct {
 	labels  labels.Rule
 	judge   jobs.Judge
 	lookup  share.MachineLookup
+	// idleShares takes the place of the stored logs if there is no store. Its keys are origins.
+	idleShares map[string]float64
 }
 
 // NewChecker returns a checker for a store without a [Service], as in a simulation.
 func NewChecker(db *private.DB, machines *catalog.Catalog) Checker {
 	return Checker{private: db, judge: jobs.Judge{Loader: jobs.LoaderOf(db), Catalog: machines, Labels: labels.Rule{}}, lookup: MachineLookup(machines)}
+}
+
+// DoubtsOfLogs returns a function that judges the runs of one job which come straight from their logs, and are not stored.
+func DoubtsOfLogs(machines *catalog.Catalog) func(context.Context, []*history.Run) []*karasuv1.Doubt {
+	return func(ctx context.Context, counted []*history.Run) []*karasuv1.Doubt {
+		c := Checker{labels: labels.Rule{}, lookup: MachineLookup(machines), idleShares: map[string]float64{}}
+		for _, r := range counted {
+			if r.Log != nil && r.Log.IdleShare != nil {
+				c.idleShares[r.Origin] = *r.Log.IdleShare
+			}
+		}
+		return c.check(ctx, history.Plain(counted)).messages(counted[0].Workload)
+	}
 }
 
 // RaisedDoubts is [Service.OwnDoubts] for a job whose owner has confirmed nothing.
@@ -139,9 +154,22 @@ func (c Checker) isOversized(ctx context.Context, runs []model.Run) bool {
 		return cmp.Or(cmp.Compare(b.Configuration.ScaleOut, a.Configuration.ScaleOut), b.Start.Compare(a.Start))
 	})
 	for _, r := range logged[:min(len(logged), maxReadLogs)] {
-		if stored, err := c.private.GetExecution(ctx, r.ID()); err == nil { // a reported run has an origin, but no log
-			return doubt.ExplainsFlatCurve(&stored.Execution)
+		if busyShare, hasLog := c.busyShareOf(ctx, &r); hasLog {
+			return doubt.ExplainsFlatCurve(busyShare)
 		}
 	}
 	return false
+}
+
+// busyShareOf returns the share of its slots' time in which a run had tasks. A reported run has an origin, but no log.
+func (c Checker) busyShareOf(ctx context.Context, r *model.Run) (_ float64, hasLog bool) {
+	if c.private == nil {
+		idle, hasLog := c.idleShares[r.Origin]
+		return 1 - idle, hasLog
+	}
+	stored, err := c.private.GetExecution(ctx, r.ID())
+	if err != nil {
+		return 0, false
+	}
+	return stored.Execution.Tasks.Seconds / stored.Execution.Cluster.CoreSeconds, true
 }

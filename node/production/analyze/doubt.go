@@ -7,10 +7,12 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
 	"github.com/karasu-project/karasu/optimizer/sizing/followup"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -43,8 +45,36 @@ func restsOnFailures(j *sizing.Assessment, a policy.Advice) bool {
 	return j.Runs() == 0 || a.Action == policy.AddMemory || j.WhyTooSmall(j.Current()) != "" || j.WhyFailing() != ""
 }
 
+// judgeLogs returns the doubts about a job that is not stored, and what they decide.
+func (s *Service) judgeLogs(ctx context.Context, j *sizing.Assessment) ([]*karasuv1.Doubt, standing) {
+	counted := slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *history.Run) bool { return r.Verdict != "" })
+	if len(counted) == 0 {
+		return nil, standing{}
+	}
+	doubts := s.doubtsOfLogs(ctx, counted)
+	size, isKnown := jobs.SizeInProduction(history.Plain(counted))
+	if !isKnown {
+		return doubts, standing{isInDoubt: rationale.InDoubt(doubts, nil, false)}
+	}
+	return doubts, standing{rationale.InDoubt(doubts, wire.FromConfiguration(size), false), size}
+}
+
+// onKeptSize assesses a job that has only trials again, with the size that it keeps in place of its search's best one.
+func onKeptSize(j *sizing.Assessment, request sizing.Request, kept model.Configuration) *sizing.Assessment {
+	if !j.Latest.Trial || j.Current() == kept || j.Tried(kept) == 0 {
+		return j
+	}
+	request.History.Runs = slices.Clone(request.History.Runs)
+	for i, r := range request.History.Runs {
+		marked := *r
+		marked.OnSearchedSize = r.Configuration == kept
+		request.History.Runs[i] = &marked
+	}
+	return sizing.Assess(request)
+}
+
 // withhold analyzes a job in doubt. It keeps its size, and no saving is stated.
-func withhold(j *sizing.Assessment, suggested policy.Advice, runs []model.Run, kept model.Configuration) *analysis {
+func withhold(j *sizing.Assessment, suggested *karasuv1.ScalingPoint, runs []model.Run, kept model.Configuration) *analysis {
 	held := policy.Choice(j.Current())
 	if j.Tried(kept) > 0 {
 		held = policy.Choice(kept)
@@ -56,7 +86,7 @@ func withhold(j *sizing.Assessment, suggested policy.Advice, runs []model.Run, k
 	a := &analysis{JobAnalysis: advice.Analysis(j, held, runs), job: j, advice: held}
 	a.Advice.SavingUsd, a.Advice.MonthlySavingUsd, a.Advice.Backtest = 0, nil, nil
 	a.FollowUps = slices.DeleteFunc(a.GetFollowUps(), func(f *karasuv1.FollowUp) bool { return f.GetVerdict() == string(followup.Cheaper) })
-	a.Suggested = advice.Point(j, suggested.Size)
+	a.Suggested = suggested
 	if kept != (model.Configuration{}) {
 		a.Production = handover.Decision{Baseline: handover.Baseline{Size: wire.FromConfiguration(kept)}, Origin: rationale.Kept, Objection: rationale.Doubtful}.Message()
 	}

@@ -150,8 +150,15 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
+	var ofLogs []*karasuv1.Doubt
+	if s.doubtsOfLogs != nil {
+		ofLogs, doubts = s.judgeLogs(ctx, j)
+	}
 	if doubts.isInDoubt && !restsOnFailures(j, a.advice) {
-		a = withhold(j, a.advice, runs, doubts.kept)
+		a = withhold(onKeptSize(j, request, doubts.kept), advice.Point(j, a.advice.Size), runs, doubts.kept)
+		if a.Doubts = ofLogs; len(ofLogs) > 0 {
+			a.Advice.Reason.Text = report.DescribeDoubtsOfLogs(ofLogs)
+		}
 	} else {
 		a.JobAnalysis = advice.Analysis(j, a.advice, runs)
 	}

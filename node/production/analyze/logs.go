@@ -29,6 +29,8 @@ type LogOptions struct {
 	Hints naming.Hints
 	// Catalog has the prices; nil is the built-in one.
 	Catalog *catalog.Catalog
+	// Doubts, unless nil, judges the runs that count of one job.
+	Doubts func(context.Context, []*history.Run) []*karasuv1.Doubt
 	// Progress is called after each log, never concurrently; it may be nil.
 	Progress func(done, total int)
 	// Note is called at the end with each assumption made about the logs, and the number of
@@ -99,7 +101,9 @@ func ReadLogs(ctx context.Context, paths []string, o LogOptions) (*Service, []*k
 	if o.Note != nil {
 		set.eachNote(o.Note)
 	}
-	return newService(byJob, o.Catalog, nil).withUsages(set), skipped, nil
+	s := newService(byJob, o.Catalog, nil).withUsages(set)
+	s.doubtsOfLogs = o.Doubts
+	return s, skipped, nil
 }
 
 func unreadable(file string, err error) *karasuv1.SkippedApplication {

@@ -20,6 +20,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
@@ -49,6 +50,9 @@ type Service struct {
 	Deadline func(job string) float64
 	// KeptSizes, unless nil, returns the jobs in doubt, each with its size in production or nil. An empty name stands for all jobs.
 	KeptSizes func(ctx context.Context, job string) (map[string]*karasuv1.ProductionSize, error)
+
+	// doubtsOfLogs is [LogOptions.Doubts].
+	doubtsOfLogs func(context.Context, []*history.Run) []*karasuv1.Doubt
 
 	source source
 	usages usages

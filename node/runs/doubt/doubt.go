@@ -94,6 +94,6 @@ func (d Doubt) ID(w model.Workload) string { return model.OriginID(w.Identity() 
 const maxBusyShare = 0.65
 
 // ExplainsFlatCurve reports whether the log of a job's largest size shows that it had too few tasks for its slots.
-func ExplainsFlatCurve(log *model.Execution) bool {
-	return log.Tasks.Count > 0 && log.Tasks.Seconds <= maxBusyShare*log.Cluster.CoreSeconds
+func ExplainsFlatCurve(busyShare float64) bool {
+	return busyShare > 0 && busyShare <= maxBusyShare
 }

@@ -121,7 +121,9 @@ func (c Cmd) showJob(a *cmdutil.App, from source) error {
 		return err
 	}
 	job := res.Msg.GetJob()
-	defer a.NoteDoubts(job.GetDoubts())
+	if len(c.Paths) == 0 {
+		defer a.NoteDoubts(job.GetDoubts())
+	}
 	if n := len(from.skipped); n > 0 && len(c.Paths) > 0 && !c.JSON {
 		a.Note("%s skipped; run without --job for the reasons", report.Counted(n, "log"))
 	}

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/production/analyze"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -62,7 +63,7 @@ func (c Cmd) readLogs(a *cmdutil.App) (source, error) {
 	}
 	service, skipped, err := analyze.ReadLogs(a.Ctx, c.Paths, analyze.LogOptions{
 		Rules: rules, Hints: naming.Hints{Infrastructure: c.Infrastructure, MachineType: c.MachineType},
-		Catalog: machines, Progress: cmdutil.Progress(a, "reading logs"),
+		Catalog: machines, Doubts: sharing.DoubtsOfLogs(machines), Progress: cmdutil.Progress(a, "reading logs"),
 		Note: func(text string, n int) {
 			if c.Job == "" { // the notes cover all logs
 				a.Note("%s: %s", report.Counted(n, "application"), report.Clean(text))

@@ -19,6 +19,7 @@ import (
 	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -121,7 +122,13 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 		example, description = "4xrank", "4 ranks"
 	}
 	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
-		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil { // without one, any example serves
+		doubts, _ := a.ListDoubts(job.Request.GetJob()) // they only add to the error
+		isInDoubt := rationale.InDoubt(doubts, nil, true)
+		if isInDoubt {
+			a.NoteDoubts(doubts)
+		}
+		// The latest run of a job in doubt may be the false one. Without a run, any example serves.
+		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil && !isInDoubt {
 			example = report.Configuration(latest.GetConfiguration())
 			description = example
 			if isDated := latest.GetStartUnixMillis() > 0; isDated {
