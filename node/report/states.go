@@ -67,7 +67,7 @@ func RunningTrials(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTrial) [
 	})
 }
 
-// DescribeUnfinished returns a remark for a list of searches. It is "" if the search has finished, or has not begun.
+// DescribeUnfinished returns a remark for a list of searches. It is "" if the search has finished.
 func DescribeUnfinished(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTrial) string {
 	const provisional = ", so it has only a best size so far"
 	switch phase := PhaseOfSearch(s, abandoned); {
@@ -77,6 +77,8 @@ func DescribeUnfinished(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTri
 		return "the command of its trial on " + Configuration(abandoned[0].GetConfiguration()) + " has gone; to continue, repeat karasu search run"
 	case phase == SearchUnfinished && len(s.GetSteps()) > 0:
 		return "the search is unfinished" + provisional
+	case phase == SearchUnfinished:
+		return "the search is unfinished, and has no run yet"
 	}
 	return ""
 }

@@ -159,6 +159,7 @@ func (b *browser) navigate(action func()) {
 		"has no heading":             "!$('h1')",
 		"treats a name as markup":    "$('img')",
 		"is wider than a phone":      "document.documentElement.scrollWidth > innerWidth",
+		"has a table that scrolls":   "[...document.querySelectorAll('.scroll:has(table)')].some(e => e.scrollWidth > e.clientWidth + 1)",
 		"has a field without label":  "[...document.querySelectorAll('select, input:not([type=hidden])')].some(e => !e.labels.length && !e.ariaLabel)",
 		"loads from another address": "performance.getEntriesByType('resource').some(e => !e.name.startsWith(location.origin))",
 	} {

@@ -121,14 +121,14 @@ func (f *form) quantity(name, expected string, parse func(string) (float64, erro
 }
 
 func (f *form) bytes(name string) float64 {
-	return f.quantity(name, "a size with a unit, such as 200 GB", func(text string) (float64, error) {
+	return f.quantity(name, "a size above zero with its unit, such as 200 GB", func(text string) (float64, error) {
 		n, err := units.ParseBytes(text)
 		return float64(n), err
 	})
 }
 
 func (f *form) seconds(name string) float64 {
-	return f.quantity(name, "a duration with a unit, such as 30 min or 1 h 15 min", units.ParseSeconds)
+	return f.quantity(name, "a duration above zero with its unit, such as 30 min or 1 h 15 min", units.ParseSeconds)
 }
 
 // count parses a required whole number from 1 to a maximum.

@@ -324,7 +324,7 @@ func (d *daemon) interruptSearch(t *testing.T) {
 	for i, trial := range []*karasuv1.LoggedTrial{
 		{Phase: karasuv1.TrialPhase_TRIAL_PHASE_SETTLED, Outcome: karasuv1.Outcome_OUTCOME_OK, Cost: 0.4, WallSeconds: 3750},
 		{Phase: karasuv1.TrialPhase_TRIAL_PHASE_SETTLED, Cost: 0.2, WallSeconds: 900},
-		{Phase: karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED},
+		{Phase: karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, StartUnixMillis: float64(time.Now().UnixMilli())},
 	} {
 		trial.Id, trial.Host, trial.Configuration = fmt.Sprint(i), "login1", &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: 2 << i}
 		if trial.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
@@ -341,7 +341,7 @@ func (d *daemon) testUnfinishedSearch(t *testing.T, b *browser) {
 	if b.see("#spent", "$0.600"); b.eval(sum) != "0.600" {
 		t.Errorf("the rows of a search that has cost $0.600 add up to %v", b.eval(sum))
 	}
-	b.see("#status", "has gone", "8 × m5.xlarge", "login1")
+	b.see("#status", "has gone", "8 × m5.xlarge", "login1", "The trial began at")
 	b.lacks("#status", "in progress")
 	b.follow("Searches")
 	b.see("tbody", "interrupted", "so far")

@@ -11,7 +11,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// How the terminal spells a size and a duration, as in 16xm5.xlarge and 1h0m0s.
+// How the terminal spells a size and a duration, as in 16xm5.xlarge and 1h0m0s. A word such as 24h may be a name.
 var (
 	terminalSize     = lazyregexp.New(`^(\d{1,7})x([A-Za-z][\w.+-]*)$`)
 	terminalDuration = lazyregexp.New(`^(?:(\d+)h)?(?:(\d\d?)m)?(?:([\d.]+)s)?(?:([\d.]+)ms)?$`)
@@ -52,7 +52,7 @@ func readable(word string) string {
 		return sizeOf(m[2], uint32(n))
 	}
 	m := terminalDuration.FindStringSubmatch(word)
-	if m == nil {
+	if m == nil || !strings.HasSuffix(word, "s") {
 		return word
 	}
 	var parts []string

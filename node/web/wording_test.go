@@ -16,6 +16,7 @@ func TestProse(t *testing.T) {
 		"within 1h0m0s (12m57s), 45.2s, 350ms or 0s":    "within 1 h (12 min 57 s), 45.2 s, 350 ms or 0 s",
 		"set a deadline with --target.":                 "set a deadline.",
 		`karasu run --baseline 8xc5.large --target 30m`: `karasu run --baseline 8xc5.large --target 30m`,
+		"the job 24h took 1h0m0s":                       "the job 24h took 1 h",
 		`"30m", etl-5m, 512m, 3x and memory=2m stay`:    `"30m", etl-5m, 512m, 3x and memory=2m stay`,
 	} {
 		if got := prose(text); got != want {

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Opener locks and loads a job's search. The caller must close the session.
@@ -167,6 +168,7 @@ func (d *Director) ClaimTrial(ctx context.Context, req *connect.Request[karasuv1
 				out.EarlierRuns++
 			}
 		}
+		t.StartUnixMillis = wire.FromTime(d.leases.now())
 		s.Claim(sizeOf(t), next.GetRepeat())
 		s.LogTrial(t)
 		d.leases.renew(s.Job(), t.GetId())

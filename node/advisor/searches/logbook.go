@@ -45,7 +45,7 @@ func putTrial(logbook *karasuv1.Logbook, t *karasuv1.LoggedTrial) (earlier *kara
 		logbook.Trials = append(logbook.Trials, t)
 	} else {
 		earlier, logbook.Trials[at] = logbook.Trials[at], t
-		t.Uncounted = t.GetUncounted() || earlier.GetUncounted()
+		t.Uncounted, t.StartUnixMillis = t.GetUncounted() || earlier.GetUncounted(), earlier.GetStartUnixMillis()
 	}
 	if t.GetPhase() == karasuv1.TrialPhase_TRIAL_PHASE_WITHDRAWN {
 		remove(&logbook.Trials, t)
