@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/karasu-project/karasu/node/base/draft"
 )
 
 // moveIn makes a home that was restored into one folder, beside the data folder, this home.
@@ -18,10 +20,11 @@ func (h Home) moveIn(made Home) error {
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return err
 	}
-	settings, err := os.MkdirTemp(parent, restorePattern)
+	settings, release, err := draft.MkdirTemp(parent, restorePattern)
 	if err != nil {
 		return err
 	}
+	defer release()
 	defer func() { _ = os.RemoveAll(settings) }() // it is gone after a success
 	if err := made.moveSettings(settings); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/schollz/progressbar/v3"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/base/draft"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -61,7 +62,11 @@ func (c BackupCmd) Run(a *cmdutil.App) (err error) {
 	if _, err := os.Lstat(c.File); err == nil {
 		return fmt.Errorf("%s exists; choose another name", c.File)
 	}
-	f, err := os.CreateTemp(filepath.Dir(c.File), ".karasu-backup-*") // mode 0600
+	const pattern = ".karasu-backup-*"
+	if err := draft.Sweep(filepath.Dir(c.File), pattern); err != nil {
+		a.Note("warning: a killed backup has left a part of its file: %v", err)
+	}
+	f, err := draft.CreateTemp(filepath.Dir(c.File), pattern) // mode 0600
 	if err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
@@ -78,10 +83,10 @@ func (c BackupCmd) Run(a *cmdutil.App) (err error) {
 	info, err := f.Stat()
 	if err == nil {
 		// A link, unlike a rename, replaces nothing that has come meanwhile.
-		err = errors.Join(f.Sync(), f.Close(), os.Link(f.Name(), c.File))
+		err = errors.Join(f.Sync(), os.Link(f.Name(), c.File))
 	}
 	if err == nil {
-		err = os.Remove(f.Name())
+		err = errors.Join(os.Remove(f.Name()), f.Close())
 	}
 	if err != nil {
 		return fmt.Errorf("write the backup: %w", err)

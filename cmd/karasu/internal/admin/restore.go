@@ -26,8 +26,9 @@ type RestoreCmd struct {
 // Help implements kong's interface for examples.
 func (RestoreCmd) Help() string {
 	return `Creates a home with the same identity, in a directory that is empty or does not exist. The
-restore either completes or leaves nothing behind. --verify does a trial restore in a private
-directory under TMPDIR, which needs as much space as the home, and then removes it.
+restore either completes or leaves nothing behind. If it is killed, its repeat removes what it
+left. --verify does a trial restore in a private directory under TMPDIR, which needs as much
+space as the home, and then removes it.
 
 Stop the old daemon permanently before starting this one. Two daemons with one key sign
 conflicting records, and peers then ignore both.
