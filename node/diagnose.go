@@ -16,7 +16,7 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 	if stuck := a.watchdog.StartedBefore(now.Add(-health.TaskPatience)); len(stuck) > 0 {
 		return doctor.Stuck(stuck, now), nil
 	}
-	changed, _ := a.config.ChangedIn(a.home)
+	changed, _ := a.withCurrentAPI(a.config).ChangedIn(a.home)
 	heldByUpgrade, err := a.sharing.HeldByUpgrade(ctx)
 	if err != nil {
 		return nil, err
@@ -41,5 +41,8 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 }
 
 func (a *App) credentials() []doctor.Credential {
-	return doctor.Credentials(a.tokens, a.apiTLS, a.networkTLS)
+	if a.tokens == nil {
+		return doctor.Credentials(nil, nil, a.networkTLS)
+	}
+	return doctor.Credentials(a.tokens.TokenStore, a.tokens.Current().OperatorTLS(), a.networkTLS)
 }

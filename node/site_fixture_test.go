@@ -37,6 +37,7 @@ func startSite(t testing.TB, changes ...func(*config.Config)) *site {
 	t.Helper()
 	s := &site{TB: t, home: oneFolder(t.TempDir()), config: config.Default("uni"), tokens: map[string]string{}}
 	s.check(s.home.Init("uni", config.InitOptions{}))
+	s.config.API.TCP = "127.0.0.1:0" // the first user would otherwise open a fixed port
 	for _, change := range changes {
 		change(&s.config)
 	}

@@ -279,6 +279,21 @@ func TestSiteListEvaluatesNoOthersSearches(t *testing.T) {
 	}
 }
 
+func TestSiteMetricsCountJobsThatAwaitApproval(t *testing.T) {
+	s := startSite(t, func(c *config.Config) { c.Metrics.Listen = "127.0.0.1:0" })
+	s.user("ada").imports(curves(3, isFlat, sixSizes))
+	s.user("bob").imports(curves(1, scalesWell, fiveSizes))
+	s.retract("user:ada/j0")
+	res, err := http.Get("http://" + s.MetricsAddr().String() + "/metrics")
+	s.check(err)
+	text, err := io.ReadAll(res.Body)
+	s.check(err)
+	s.check(res.Body.Close())
+	if !strings.Contains(string(text), "\nkarasu_jobs_awaiting_approval 2\n") {
+		t.Errorf("want ada's two doubtful jobs that are not retracted:\n%s", text)
+	}
+}
+
 func TestSiteMetricsNameNoUser(t *testing.T) {
 	for _, jobNames := range []bool{false, true} {
 		s := startSite(t, func(c *config.Config) { c.Metrics.Listen, c.Metrics.JobNames = "127.0.0.1:0", jobNames })

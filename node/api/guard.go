@@ -90,7 +90,7 @@ func authorise(r *http.Request, name string, granted []Scope) *connect.Error {
 
 func (s *Server) authenticate(r *http.Request) (string, []Scope) {
 	secret, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	want, got := sha256.Sum256([]byte(s.opts.Token)), sha256.Sum256([]byte(secret))
+	want, got := sha256.Sum256([]byte(s.adminToken())), sha256.Sum256([]byte(secret))
 	switch {
 	case !ok || secret == "":
 	case subtle.ConstantTimeCompare(want[:], got[:]) == 1:

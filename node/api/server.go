@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
@@ -55,11 +56,14 @@ type Options struct {
 
 // Server serves one handler on its listeners.
 type Server struct {
-	opts      Options
-	handler   *http.ServeMux
-	listeners []net.Listener
-	servers   []*http.Server
-	activity  activity
+	opts     Options
+	handler  *http.ServeMux
+	activity activity
+
+	// mu guards the fields below and opts.Token, which [Server.ServeTCP] changes while the socket is served.
+	mu      sync.Mutex
+	tcpAddr net.Addr
+	servers []*http.Server
 }
 
 // NewServer wires the service.
@@ -93,26 +97,42 @@ func (s *Server) Start(ctx context.Context) error {
 	if s.opts.TCP == "" {
 		return nil
 	}
-	tcp, err := (&net.ListenConfig{}).Listen(ctx, "tcp", s.opts.TCP)
-	if err != nil {
-		return errors.Join(fmt.Errorf("api.tcp: %w", err), s.Stop(ctx))
+	if err := s.ServeTCP(ctx, s.opts.TCP, s.opts.Token, s.opts.TLS); err != nil {
+		return errors.Join(err, s.Stop(ctx))
 	}
-	if s.opts.TLS != nil {
-		config := s.opts.TLS.Clone()
+	return nil
+}
+
+// ServeTCP adds TCP to a server that was started without it. The arguments are those of [Options].
+func (s *Server) ServeTCP(ctx context.Context, address, token string, config *tls.Config) error {
+	tcp, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
+	if err != nil {
+		return fmt.Errorf("api.tcp: %w", err)
+	}
+	if config != nil {
+		config = config.Clone()
 		config.NextProtos = []string{"h2", "http/1.1"}
 		tcp = tls.NewListener(tcp, config)
 	}
+	s.mu.Lock()
+	s.tcpAddr, s.opts.Token = tcp.Addr(), token
+	s.mu.Unlock()
 	s.serve(tcp, s.guard(s.handler))
-	s.opts.Logger.InfoContext(ctx, "serving the API", "address", tcp.Addr().String(), "tls", s.opts.TLS != nil)
+	s.opts.Logger.InfoContext(ctx, "serving the API", "address", tcp.Addr().String(), "tls", config != nil)
 	return nil
 }
 
 // TCPAddr is the address that TCP is served on; nil without.
 func (s *Server) TCPAddr() net.Addr {
-	if len(s.listeners) < 2 {
-		return nil
-	}
-	return s.listeners[1].Addr()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.tcpAddr
+}
+
+func (s *Server) adminToken() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.opts.Token
 }
 
 func (s *Server) serve(l net.Listener, h http.Handler) {
@@ -124,8 +144,9 @@ func (s *Server) serve(l net.Listener, h http.Handler) {
 		Handler: h, ReadHeaderTimeout: readHeaderTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes,
 		Protocols: &protocols, ConnState: s.activity.note, ErrorLog: slog.NewLogLogger(s.opts.Logger.Handler(), slog.LevelDebug),
 	}
-	s.listeners = append(s.listeners, l)
+	s.mu.Lock()
 	s.servers = append(s.servers, server)
+	s.mu.Unlock()
 	go func() {
 		if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			s.opts.Logger.Error("API stopped serving", "address", l.Addr().String(), "error", err)
@@ -136,13 +157,23 @@ func (s *Server) serve(l net.Listener, h http.Handler) {
 // Stop lets running requests finish until ctx ends and closes the listeners.
 func (s *Server) Stop(ctx context.Context) error {
 	var errs []error
-	for _, server := range s.servers {
+	// A last request on the socket may still add TCP.
+	for server := s.takeServer(); server != nil; server = s.takeServer() {
 		if err := server.Shutdown(ctx); err != nil {
 			errs = append(errs, err, server.Close())
 		}
 	}
-	s.servers, s.listeners = nil, nil
 	return errors.Join(errs...)
+}
+
+// takeServer removes and returns the oldest running server, or nil.
+func (s *Server) takeServer() (oldest *http.Server) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.servers) > 0 {
+		oldest, s.servers = s.servers[0], s.servers[1:]
+	}
+	return oldest
 }
 
 func listenUnix(path string) (net.Listener, error) {

@@ -86,7 +86,7 @@ func CheckURL(address string) error {
 func TCP(address string, o Options) *Conn {
 	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext}
 	transport.TLSClientConfig = &tls.Config{RootCAs: o.RootCAs, MinVersion: tls.VersionTLS12}
-	return &Conn{transport: transport, base: strings.TrimSuffix(address, "/"), address: address, options: o}
+	return &Conn{transport: schemeCheck{transport}, base: strings.TrimSuffix(address, "/"), address: address, options: o}
 }
 
 // Constructor is a generated constructor, such as karasuv1connect.NewKarasuServiceClient.

@@ -38,11 +38,13 @@ func (c *Conn) Explain(err error) error {
 		return unreachable
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("cannot verify the certificate of %s (%w); for a private CA, set KARASU_CA_FILE", c.address, bad.Err)
+		return fmt.Errorf("cannot verify the certificate of %s (%w); run karasu login with its fingerprint, or set KARASU_CA_FILE", c.address, bad.Err)
 	}
 	switch {
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("%s does not use TLS; use http://, or set api.tls_cert and api.tls_key there", c.address)
+		return fmt.Errorf("%s does not use TLS; use http://, or set api.plain_http = false there", c.address)
+	case errors.Is(err, errUsesTLS):
+		return fmt.Errorf("%s uses TLS, so no token was sent; use https://", c.address)
 	case err != nil && strings.HasPrefix(c.address, "http://") && strings.HasSuffix(err.Error(), "400 Bad Request"):
 		return fmt.Errorf("%s returned 400 Bad Request; if the daemon uses TLS, use https://", c.address)
 	}

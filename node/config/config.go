@@ -158,15 +158,6 @@ type CatalogConfig struct {
 	File string `toml:"file"`
 }
 
-// APIConfig says where the local API listens besides its unix socket.
-type APIConfig struct {
-	// TCP is a host:port; empty is none. A bearer token is then needed.
-	TCP string `toml:"tcp"`
-	// TLSCert and TLSKey are the PEM files that enable TLS on TCP.
-	TLSCert string `toml:"tls_cert"`
-	TLSKey  string `toml:"tls_key"`
-}
-
 // MetricsConfig says where metrics and health are served.
 type MetricsConfig struct {
 	// Listen is a host:port; empty is nowhere. Everybody who can connect may ask.
@@ -333,7 +324,7 @@ func (c Config) Validate() error {
 	if err := c.Circle.validate(); err != nil {
 		return err
 	}
-	if err := validateListen("api.tcp", c.API.TCP, "127.0.0.1:7747"); err != nil {
+	if err := c.API.validate(); err != nil {
 		return err
 	}
 	if err := validateListen("metrics.listen", c.Metrics.Listen, "127.0.0.1:9464"); err != nil {

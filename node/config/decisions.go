@@ -16,6 +16,8 @@ type decisions struct {
 	GPUModels    *bool `json:"gpu_models,omitempty"`
 	// KeepUsedIn has the entries of network.bootstrap of a large community. The decision ends when the home leaves it.
 	KeepUsedIn []string `json:"keep_used_in,omitempty"`
+	// PlainHTTPOn is the value of api.tcp whose clients expect plain HTTP.
+	PlainHTTPOn string `json:"plain_http_on,omitempty"`
 }
 
 func (h Home) decisionsFile() string { return filepath.Join(h.ConfigDir, "decisions.json") }
@@ -62,6 +64,7 @@ func (h Home) applyDecisions(c *Config) error {
 	if c.Network.Keep == "" && c.Network.Role != p2p.Hub && d.keepsUsedIn(c.Network.Bootstrap) {
 		c.Network.Keep, c.Network.KeepIsDefault = KeepUsed, true
 	}
+	c.API.KeepsPlainHTTP = d.PlainHTTPOn != "" && d.PlainHTTPOn == c.API.TCP && c.API.PlainHTTP == nil
 	if c.Share.ModelSpreads == nil {
 		c.Share.ModelSpreads = d.ModelSpreads
 	}

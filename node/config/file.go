@@ -171,8 +171,10 @@ automatic = true             # name jobs that no rule matches; karasu share appr
 # spot_discount_percent = 0  # on workers; more keys in docs/reference/catalog.md
 
 [api]
-# tcp = "127.0.0.1:7747"     # besides the unix socket; needs a token: karasu token create
-# tls_cert = "cert.pem"      # enables TLS, together with tls_key
+# tcp = "127.0.0.1:7747"     # besides the unix socket, with TLS beyond loopback; needs a token: karasu token create
+# url = "https://karasu.example.org:7747"  # the address that clients use
+# plain_http = false         # true: no TLS, because a proxy provides it
+# tls_cert = "cert.pem"      # instead of the daemon's own certificate, together with tls_key
 # tls_key = "key.pem"
 
 [web]

@@ -25,7 +25,7 @@ func (c Config) validateTLS() error {
 	return nil
 }
 
-// APITLS loads the certificate of the TCP API; nil is plain HTTP. Errors wrap [ErrConfig].
+// APITLS loads the operator's certificate for the TCP API; nil is none. Errors wrap [ErrConfig].
 func (h Home) APITLS(c Config) (*tls.Config, error) {
 	return h.serverTLS("api", c.API.TLSCert, c.API.TLSKey)
 }

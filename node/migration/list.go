@@ -40,6 +40,7 @@ var steps = []step{
 	{name: "ledgers", needsServices: true, run: (*Migrator).convertLedgers},
 	{name: "approvals", needsServices: true, run: (*Migrator).noteApprovedRuns},
 	{name: "neighbours", run: (*Migrator).partFromNeighbours},
+	{name: "API settings", run: (*Migrator).keepPlainHTTP},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.

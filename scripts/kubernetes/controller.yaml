@@ -20,7 +20,7 @@ data:
     dht = false
 
     [api]
-    tcp = "0.0.0.0:7747" # where jobs report, with the token
+    tcp = "0.0.0.0:7747" # where jobs report, with a token and the daemon's own certificate
 
     [elastic]
     # Total capacity for training jobs; unlimited if unset.

@@ -179,7 +179,13 @@ func TestChart(t *testing.T) {
 	p.expect("metrics", "/metrics", http.StatusOK, "\nkarasu_sharing_held 1")
 	t.Log(p.must("share", "resume", "--yes"))
 
-	install("--set", "storage.home=hub", "--set-json", "config.circle={}")
+	install("--set", "storage.home=hub", "--set-json", "config.circle={}", "--set", "api.tlsSecret=")
+	token, login, _ := p.run("token", "create", "jobs", "--scope", "report")
+	if !strings.Contains(login, "karasu login https://karasu.karasu.svc:7747 --fingerprint") {
+		t.Errorf("the login lacks the Service's name: %s", login)
+	}
+	own := writeFile(t, t.TempDir(), "ca.crt", p.must("token", "certificate"))
+	network.organisation("job", "KARASU_API=https://"+p.address("api"), "KARASU_TOKEN="+token, "KARASU_CA_FILE="+own).must("status")
 	found := []string{"invite", "guest", "--circle", "ours", "--address", p.address("peers")}
 	configure(found...)
 	network.organisation("guest").must("join", "--yes", invitation(p.must(found...)))

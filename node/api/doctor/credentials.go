@@ -13,8 +13,8 @@ import (
 // so a renewal that failed to load does not hide an expiry.
 func Credentials(tokens *api.TokenStore, apiTLS, networkTLS *tls.Config) (out []Credential) {
 	for i, served := range []*tls.Config{apiTLS, networkTLS} {
-		if expires := listener.CertificateExpiry(served); !expires.IsZero() {
-			out = append(out, Credential{Kind: "certificate", Name: []string{"api", "network"}[i], Expires: expires, Essential: true})
+		if leaf := listener.Leaf(served); leaf != nil {
+			out = append(out, Credential{Kind: "certificate", Name: []string{"api", "network"}[i], Expires: leaf.NotAfter, Essential: true})
 		}
 	}
 	if tokens == nil {

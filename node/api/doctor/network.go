@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -268,8 +267,8 @@ func (c *checks) dht(d p2p.Diagnosis) {
 }
 
 func (c *checks) api(cfg config.APIConfig) {
-	host, _, err := net.SplitHostPort(cfg.TCP)
-	if err == nil && cfg.TLSCert == "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		c.warn("api", "set api.tls_cert and api.tls_key", "%s has no TLS: tokens and runs are sent unencrypted", cfg.TCP)
+	if cfg.KeepsPlainHTTP && cfg.TLSCert == "" {
+		c.warn("api", "set api.plain_http to true if a proxy provides TLS, or to false and switch its clients to https",
+			"%s keeps serving plain HTTP for its clients, although config.toml does not say so", cfg.TCP)
 	}
 }

@@ -22,8 +22,10 @@ func TestTopicWithoutPeersNamesTheCause(t *testing.T) {
 	}
 }
 
-func TestUnencryptedAPIIsReported(t *testing.T) {
-	for cfg, want := range map[config.APIConfig]int{{}: 0, {TCP: "127.0.0.1:1"}: 0, {TCP: ":1"}: 1, {TCP: ":1", TLSCert: "a.pem"}: 0} {
+func TestPlainHTTPIsReportedUnlessStated(t *testing.T) {
+	for cfg, want := range map[config.APIConfig]int{
+		{}: 0, {TCP: ":1"}: 0, {TCP: ":1", PlainHTTP: new(true)}: 0, {TCP: ":1", KeepsPlainHTTP: true}: 1, {TCP: ":1", KeepsPlainHTTP: true, TLSCert: "a.pem"}: 0,
+	} {
 		var c checks
 		if c.api(cfg); len(c) != want {
 			t.Errorf("%+v: %v", cfg, c)

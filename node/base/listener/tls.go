@@ -2,6 +2,7 @@ package listener
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"os"
 	"sync"
 	"time"
@@ -17,14 +18,13 @@ func TLSConfig(certFile, keyFile string) (*tls.Config, error) {
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: p.get}, nil
 }
 
-// CertificateExpiry returns when the certificate of a [TLSConfig] expires; zero if there is none.
-func CertificateExpiry(c *tls.Config) time.Time {
-	if c != nil && c.GetCertificate != nil {
-		if cert, err := c.GetCertificate(&tls.ClientHelloInfo{}); err == nil && cert != nil && cert.Leaf != nil {
-			return cert.Leaf.NotAfter
-		}
+// Leaf returns the certificate that a [TLSConfig] serves, or nil for a nil configuration.
+func Leaf(c *tls.Config) *x509.Certificate {
+	if c == nil {
+		return nil
 	}
-	return time.Time{}
+	cert, _ := c.GetCertificate(nil) // it keeps the last pair that was valid
+	return cert.Leaf
 }
 
 type pair struct {

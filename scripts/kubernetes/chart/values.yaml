@@ -20,7 +20,8 @@ config:
   #   url: https://karasu.example.org
 
 api:
-  # Required: a Secret of type kubernetes.io/tls for the Service's name. Renewals need no restart.
+  # A Secret of type kubernetes.io/tls for the Service's name. Renewals need no restart.
+  # Without one, the daemon makes its own certificate.
   tlsSecret: ""
 
 # An Ingress for config.web.url.

@@ -19,7 +19,9 @@ from ._tuning import Run, Tuner
 
 
 class Client:
-    """A client for one daemon, safe for concurrent use. Creating it does no I/O.
+    """A client for one daemon, safe for concurrent use. Creating it sends no request.
+
+    What the arguments and variables leave open comes from `karasu login`, if that was run.
 
     Args:
         url: The TCP API (KARASU_API). The default is the home's unix socket.
@@ -51,10 +53,15 @@ class Client:
             token_file = env("KARASU_TOKEN_FILE", "")
             token = "" if token_file else env("KARASU_TOKEN", "")
         home = str(home) or env("KARASU_HOME", "")
+        url, ca_file = url.rstrip("/"), ca_file or env("KARASU_CA_FILE", "")
+        saved_url, saved_token, saved_ca = _home.login(home)
+        if saved_url and url in ("", saved_url):  # its token must not reach another daemon
+            url, token_file = saved_url, token_file or saved_token
+            ca_file = ca_file or (saved_ca if os.path.exists(saved_ca) else "")
         self._transport = Transport(
-            url.rstrip("/") or _home.socket_file(home),
+            url or _home.socket_file(home),
             token or Path(token_file or _home.token_file(home)),
-            str(ca_file) or env("KARASU_CA_FILE") or None,
+            str(ca_file) or None,
         )
         state = State(Path(state_dir or _home.state_dir()), str(self._transport.address))
         self._tuner = Tuner(self._transport, state, job_timeout)

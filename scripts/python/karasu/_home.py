@@ -23,6 +23,16 @@ def token_file(home: str) -> Path:
     return Path(home or _xdg("XDG_CONFIG_HOME", "~/.config"), "api.token")
 
 
+def login(home: str) -> tuple[str, Path, Path]:
+    """Return the URL that `karasu login` has saved, or "", and the paths of its token and CA."""
+    folder = Path(home or _xdg("XDG_CONFIG_HOME", "~/.config"), "login")
+    try:
+        url = (folder / "url").read_text().strip()
+    except (OSError, UnicodeError):
+        url = ""
+    return url, folder / "token", folder / "ca.pem"
+
+
 def state_dir() -> Path:
     """Return the directory for queued reports and last good configurations."""
     return _xdg("XDG_STATE_HOME", "~/.local/state") / "python"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import queue
 import re
@@ -134,12 +135,23 @@ class Transport:
             message = f"the API URL must look like https://HOST:7747, not {self.address!r}"
             raise KarasuError("unavailable", message)
         if url.scheme == "http":
+            if not _is_loopback(url.hostname):
+                self._check_plain(url.netloc, timeout)
             return HTTPConnection(url.netloc, timeout=timeout)
         try:
             context = ssl.create_default_context(cafile=self.ca_file)
         except OSError as error:
             raise KarasuError("unavailable", f"cannot load {self.ca_file}: {error}") from error
         return HTTPSConnection(url.netloc, timeout=timeout, context=context)
+
+    def _check_plain(self, netloc: str, timeout: float) -> None:
+        """Keep the token off the network if the port has TLS, as schemeCheck in node/client."""
+        with closing(HTTPConnection(netloc, timeout=timeout)) as connection:
+            connection.request("OPTIONS", "*")
+            with connection.getresponse() as response:
+                if b"HTTP request to an HTTPS server" in response.read(4096):
+                    message = f"{self.address} uses TLS, so no token was sent; use https://"
+                    raise KarasuError("unavailable", message)
 
     def _secret(self) -> str:
         try:
@@ -151,6 +163,13 @@ class Transport:
         if not re.fullmatch(r"[ -~]+", token):
             raise KarasuError("unauthenticated", "the token must be one line of ASCII text")
         return token
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
 
 
 def _decode(method: str, status: int, body: bytes) -> Message:

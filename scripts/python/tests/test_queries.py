@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import BASELINE, LABELS, Daemon, broken_server, running_daemon
+from conftest import BASELINE, BINARY, LABELS, Daemon, broken_server, running_daemon
 from karasu import Client, Configuration, KarasuError, Prediction, Recommendation
 
 STATUS = "KarasuService/Status"
@@ -116,6 +116,34 @@ def test_tls(tmp_path: Path) -> None:
             with pytest.raises(KarasuError) as caught:
                 client.call(STATUS)
             assert caught.value.reason == "untrusted_certificate"
+
+
+def test_login_with_the_daemons_own_certificate(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with running_daemon("plain_http = false") as daemon:
+        create = [BINARY, "token", "create", "ada", "--scope=user", "--home", str(daemon.home)]
+        issued = subprocess.run(create, check=True, capture_output=True, text=True)
+        login = issued.stderr.splitlines()[-1].split()[1:]
+        monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+        monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path))
+        subprocess.run([BINARY, *login], input=issued.stdout, text=True, check=True)
+        assert Client().call(STATUS)["token"] == "ada"
+
+        alias = f"https://{daemon.address}".replace("127.0.0.1", "localhost")
+        ca_file = tmp_path / "karasu/login/ca.pem"
+        assert Client(alias, token=issued.stdout, ca_file=ca_file).call(STATUS)["token"] == "ada"
+        with pytest.raises(KarasuError, match="cannot read the token"):
+            Client(alias, ca_file=ca_file).call(STATUS)
+
+        monkeypatch.setattr("karasu._transport._is_loopback", lambda _: False)
+        with pytest.raises(KarasuError, match="no token was sent"):
+            Client(f"http://{daemon.address}", token=issued.stdout).call(STATUS)
+
+
+def test_plain_http_beyond_loopback(daemon: Daemon, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("karasu._transport._is_loopback", lambda _: False)
+    assert daemon.client(url=f"http://{daemon.address}").call(STATUS)["organisation"] == "acme"
 
 
 def test_the_timeout_covers_a_trickling_response() -> None:

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -20,6 +22,8 @@ type TokenCmd struct {
 	Create tokenCreateCmd `cmd:"" help:"Create a token and print it once."`
 	List   tokenListCmd   `cmd:"" help:"List tokens and their scopes."`
 	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token immediately."`
+
+	Certificate tokenCertificateCmd `cmd:"" help:"Print the daemon's own certificate, for clients that do not log in."`
 }
 
 type tokenCreateCmd struct {
@@ -31,7 +35,10 @@ type tokenCreateCmd struct {
 
 // Help implements kong's interface for examples.
 func (tokenCreateCmd) Help() string {
-	return `Scopes:
+	return `Standard error has the command with which the token's holder logs in. The first token with the
+scope user enables the TCP API, on port 7747 and with TLS.
+
+Scopes:
 
   report  submit results and get a job's next configuration; cannot list or export runs
   read    run all queries, including exports of raw runs
@@ -40,8 +47,7 @@ func (tokenCreateCmd) Help() string {
 
 Example:
 
-  (umask 077; karasu token create jobs --scope report > jobs.token)
-  karasu --api https://karasu.example.org:7747 --token-file jobs.token status`
+  (umask 077; karasu token create jobs --scope report > jobs.token)`
 }
 
 // Run creates a token.
@@ -56,7 +62,59 @@ func (c tokenCreateCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	return c.Show(a, res.Msg, func(w *bytes.Buffer) { fmt.Fprintln(w, res.Msg.GetSecret()) })
+	if err := c.Show(a, res.Msg, func(w *bytes.Buffer) { fmt.Fprintln(w, res.Msg.GetSecret()) }); err != nil {
+		return err
+	}
+	if res.Msg.GetEnabledApi() {
+		a.Note("the daemon now serves the TCP API, as api.tcp in config.toml states")
+	}
+	if endpoint := res.Msg.GetEndpoint(); endpoint != nil && !c.JSON {
+		a.Note("give %s the token and this command, which asks for it:", c.Name)
+		_, _ = fmt.Fprintln(a.Stderr, " ", loginCommand(endpoint)) // never wrapped, so that it can be copied
+	}
+	return nil
+}
+
+// loginCommand omits the token, because other users of a machine can see a command's arguments.
+func loginCommand(e *karasuv1.ApiEndpoint) string {
+	command := "karasu login " + terminal.ShellWord(report.Clean(e.GetUrl()))
+	if e.GetFingerprint() != "" {
+		command += " --fingerprint " + terminal.ShellWord(report.Clean(e.GetFingerprint()))
+	}
+	return command
+}
+
+type tokenCertificateCmd struct{ cmdutil.JSONFlag }
+
+// Help implements kong's interface for examples.
+func (tokenCertificateCmd) Help() string {
+	return `The certificate is public. Name its file in KARASU_CA_FILE, or in curl's --cacert. --json adds the
+address and the fingerprint.
+
+Example:
+
+  karasu token certificate > ca.pem`
+}
+
+// Run prints the certificate.
+func (c tokenCertificateCmd) Run(a *cmdutil.App) error {
+	service, err := cmdutil.Service(a, karasuv1connect.NewTokenServiceClient)
+	if err != nil {
+		return err
+	}
+	res, err := service.ListTokens(a.Ctx, connect.NewRequest(&karasuv1.ListTokensRequest{}))
+	if err != nil {
+		return err
+	}
+	endpoint := res.Msg.GetEndpoint()
+	if endpoint.GetCertificate() == "" {
+		return errors.New("the daemon uses no certificate of its own: its TCP API is disabled, serves plain HTTP, or has api.tls_cert")
+	}
+	if c.JSON {
+		return cmdutil.WriteJSON(a.Stdout, cmdutil.Message{Message: endpoint})
+	}
+	_, err = fmt.Fprint(a.Stdout, endpoint.GetCertificate()) // a narrow terminal must not wrap it
+	return err
 }
 
 type tokenListCmd struct{ cmdutil.JSONFlag }

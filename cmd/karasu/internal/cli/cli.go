@@ -84,6 +84,8 @@ type cli struct {
 	Status     admin.StatusCmd  `cmd:"" help:"Show the daemon's status."`
 	Doctor     admin.DoctorCmd  `cmd:"" help:"Diagnose problems and suggest fixes."`
 	Token      admin.TokenCmd   `cmd:"" help:"Manage the tokens of the TCP API."`
+	Login      admin.LoginCmd   `cmd:"" help:"Use the daemon of a site, with a token from its operator."`
+	Logout     admin.LogoutCmd  `cmd:"" help:"Stop using the daemon of a site."`
 	Backup     admin.BackupCmd  `cmd:"" help:"Back up the home while its daemon runs."`
 	Restore    admin.RestoreCmd `cmd:"" help:"Restore a home from a backup (daemon stopped)."`
 	Fsck       admin.FsckCmd    `cmd:"" help:"Check the databases of a home (daemon stopped)."`

@@ -17,6 +17,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 		return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(command.Command()+" ", name+" ") })
 	}
 	dryRun := slices.ContainsFunc(command.Flags(), func(f *kong.Flag) bool { return f.Name == "dry-run" && f.Target.Bool() })
+	if !isOneOf("login", "logout", "daemon") {
+		a.UseLogin()
+	}
 	a.CreatesHome = isOneOf("search run", "search start", "recommend", "import") && !dryRun
 	a.AwaitsStart = !isOneOf("run") // a job must start on time, with or without a daemon
 	if isForUpgrades := isOneOf("status", "doctor", "backup"); !isForUpgrades {
@@ -31,7 +34,9 @@ func runCommand(a *cmdutil.App, command *kong.Context) error {
 		}
 		return err
 	}
-	a.RememberSite()
+	if !isOneOf("logout") {
+		a.RememberSite()
+	}
 	if usesPeers {
 		a.NoteRecordsAge()
 	}

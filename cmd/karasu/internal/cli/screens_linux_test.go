@@ -24,6 +24,7 @@ var notQueries = slices.Concat(
 		"elastic finish", "runs delete", "jobs set", "jobs confirm", "jobs delete", "jobs apply", "jobs split", "share publish", "share resume",
 		"records export", "peers reset", "invite create", "invite revoke", "leave", "members add", "members remove", "org create", "org request",
 		"org delegate", "org import", "org announce", "org rotate", "org revoke", "init", "token create", "token revoke", "backup", "restore",
+		"login", "logout",
 	},
 	// These print what import csv or import spark does, or need another system.
 	[]string{
@@ -31,7 +32,7 @@ var notQueries = slices.Concat(
 		"import utilisation prometheus", "import utilisation sar", "catalog slurm",
 	},
 	// These print data.
-	[]string{"export", "completion", "peers dns", "members psk", "org export"},
+	[]string{"export", "completion", "peers dns", "members psk", "org export", "token certificate"},
 	// These run until they are stopped, or simulate for a long time, as all benchmarks do.
 	[]string{"daemon", "ui", "watch spark", "watch hadoop", "watch flink", "elastic controller", "elastic simulate", "demo"},
 )

@@ -70,7 +70,7 @@ func (a *App) checkNotSiteUser(h config.Home) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("KARASU_API is not set, but %s; set that variable and KARASU_TOKEN_FILE, or create a home of your own with: karasu init --personal", sign)
+	return fmt.Errorf("KARASU_API is not set, but %s; run karasu login, set that variable and KARASU_TOKEN_FILE, or create a home of your own with: karasu init --personal", sign)
 }
 
 func (a *App) lacksSiteVariables(h config.Home) bool { return a.checkNotSiteUser(h) != nil }

@@ -10,7 +10,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "karasu.config" -}}
 {{- $config := deepCopy .Values.config }}
 {{- $_ := required "set config.organisation" $config.organisation }}
+{{- if .Values.api.tlsSecret }}
 {{- $_ = set $config "api" (dict "tcp" ":7747" "tls_cert" "/etc/karasu/tls/tls.crt" "tls_key" "/etc/karasu/tls/tls.key") }}
+{{- else }}
+{{- $_ = set $config "api" (dict "tcp" ":7747" "url" (printf "https://%s.%s.svc:7747" .Release.Name .Release.Namespace)) }}
+{{- end }}
 {{- $listen := ternary "/ip4/0.0.0.0/tcp/4747" "/ip4/127.0.0.1/tcp/4747" (or .Values.peers.enabled (not (empty $config.circle))) }}
 {{- $config = mergeOverwrite $config (dict "metrics" (dict "listen" ":9464") "network" (dict "listen" (list $listen))) }}
 {{- if $config.web }}{{ $_ = set $config.web "listen" ":7749" }}{{ end }}

@@ -88,16 +88,20 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/karasu}
             - {name: config, mountPath: "{{ include "karasu.home" . }}/config.toml", subPath: config.toml, readOnly: true}
+            {{- if .Values.api.tlsSecret }}
             - {name: tls, mountPath: /etc/karasu/tls, readOnly: true}
+            {{- end }}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: data
           persistentVolumeClaim: {claimName: {{ .Release.Name }}}
         - name: config
           configMap: {name: {{ .Release.Name }}}
+        {{- with .Values.api.tlsSecret }}
         - name: tls
           secret:
-            secretName: {{ required "set api.tlsSecret to a Secret of type kubernetes.io/tls" .Values.api.tlsSecret | quote }}
+            secretName: {{ quote . }}
             defaultMode: 0440
+        {{- end }}
         - name: tmp
           emptyDir: {}
