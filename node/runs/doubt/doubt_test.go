@@ -171,3 +171,11 @@ func TestASlowdownCountsOnlyIfTheRunsShowIt(t *testing.T) {
 		}
 	}
 }
+
+func TestOneHeavyDayOnAMiddleSizeIsNoSlowdown(t *testing.T) {
+	points := doubling(1300, 4500, 2500)
+	runs := slices.Concat(runsOn(points[0], 1300, 1350), runsOn(points[1], 4500), runsOn(points[2], 1100, 1050, 3100, 3200, 2900))
+	if got := OfSlowdown(points, runs); got != nil {
+		t.Error(got)
+	}
+}

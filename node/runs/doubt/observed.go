@@ -31,6 +31,7 @@ func (o observed) keepsUp(size, other model.Configuration) bool {
 	if len(own) == 0 || len(others) == 0 {
 		return false
 	}
-	firstDecile := min((len(own)+9)/10, len(own)-1)
-	return own[firstDecile] <= aboutAsFast*others[len(others)/2]
+	const oddExits = 20 // one run in so many may be quick for another reason
+	quick := min((len(own)+oddExits-1)/oddExits, len(own)-1)
+	return own[quick] <= aboutAsFast*others[len(others)/2]
 }

@@ -3,6 +3,7 @@ package doubt
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 )
@@ -63,7 +64,9 @@ func (c curve) rising(seen observed) (_ Doubt, doubtful bool) {
 	fast, slow := 0, 0
 	for smaller := range c {
 		for larger := smaller + 1; larger < len(c) && c[smaller].OK > 0; larger++ {
-			if c.speedUp(larger, smaller) > c.speedUp(slow, fast) && !seen.keepsUp(c[larger].Configuration, c[smaller].Configuration) {
+			// If a still larger size keeps up, the slow one has had a heavy day.
+			keepsUp := func(p model.Point) bool { return p.OK > 0 && seen.keepsUp(p.Configuration, c[smaller].Configuration) }
+			if c.speedUp(larger, smaller) > c.speedUp(slow, fast) && !slices.ContainsFunc(c[larger:], keepsUp) {
 				fast, slow = smaller, larger
 			}
 		}
