@@ -37,7 +37,7 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Doubts: doubts, Watched: a.importer.WatchStatus(), Credentials: a.credentials(), Appointments: a.circle.Appointments(),
 		Stored: a.commons.Topics(), PendingRetractions: len(a.publication.PendingRetractions()), AcceleratorsUndecided: a.sharing.AcceleratorsUndecided(),
 		HidesGPUTypes: a.sharing.Publisher().HidesGPUTypes(),
-	}), doctor.Tuning(a.tuning.Statuses()), doctor.KeptSizes(doctor.Studies{DB: a.private, Advisor: a.advisor, Tuning: a.tuning}.KeptSizes(ctx))), nil
+	}), doctor.Catalog(a.home, a.config), doctor.Tuning(a.tuning.Statuses()), doctor.KeptSizes(doctor.Studies{DB: a.private, Advisor: a.advisor, Tuning: a.tuning}.KeptSizes(ctx))), nil
 }
 
 func (a *App) credentials() []doctor.Credential {

@@ -48,7 +48,7 @@ func present[T any](gone []string, all []T, machine func(T) string) []T {
 
 // machinesGone is the error of a search of which no candidate is left.
 func machinesGone(r request, gone []string) error {
-	return fmt.Errorf("%w (%s): put them back into the catalog file ([catalog] in config.toml), or delete the search with `karasu search delete --job %s`",
+	return fmt.Errorf("%w (%s): put them back into the catalog file ([catalog] in config.toml) or with `karasu catalog add`, or delete the search with `karasu search delete --job %s`",
 		ErrMachinesGone, strings.Join(gone, ", "), terminal.ShellWord(r.workload.Job))
 }
 
@@ -57,7 +57,7 @@ func withoutGone(gone []string) string {
 	if len(gone) == 0 {
 		return ""
 	}
-	return "not in the catalog any more, so the search continues without them: " + strings.Join(gone, ", ") + "; a catalog file ([catalog] in config.toml) can restore them"
+	return "not in the catalog any more, so the search continues without them: " + strings.Join(gone, ", ") + "; karasu catalog add can restore them"
 }
 
 // searchNotes says what else is to be known of a search.

@@ -72,7 +72,7 @@ func TestCandidatesAreWhatThePlatformOffers(t *testing.T) {
 
 func TestAPrivateClusterCoversThePeersRange(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "machines.csv")
-	if err := os.WriteFile(file, []byte(catalog.TemplateHeader+"\nlab,standard,64,256,\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,standard,64,256,\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := newCommunity()

@@ -17,46 +17,67 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// ClustersFileName is the file beside config.toml that holds what Slurm has reported of its clusters.
+// ClustersFileName is the file beside config.toml that holds what Slurm has reported of its clusters, and the
+// machine types of karasu catalog add.
 const ClustersFileName = "clusters.toml"
 
-const clustersHeading = "# Written by Karasu from sinfo. To set prices or correct a value, use the catalog file of config.toml.\n\n"
+const clustersHeading = "# Written by Karasu from sinfo and karasu catalog add. To set prices or correct a value, use the catalog file of config.toml.\n\n"
 
 type clustersFile struct {
 	Clusters []catalog.Cluster `toml:"cluster"`
+	Machines []catalog.Added   `toml:"machine,omitempty"`
 }
 
 func (h Home) clustersFile() string { return filepath.Join(h.ConfigDir, ClustersFileName) }
 
 // Clusters returns the clusters that [Home.SaveCluster] has stored.
 func (h Home) Clusters() ([]catalog.Cluster, error) {
+	f, err := h.readClusters()
+	return f.Clusters, err
+}
+
+func (h Home) readClusters() (f clustersFile, _ error) {
 	if h.ConfigDir == "" {
-		return nil, nil
+		return f, nil
 	}
 	data, err := os.ReadFile(h.clustersFile())
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return f, nil
 	}
 	if err != nil {
-		return nil, err
+		return f, err
 	}
-	var f clustersFile
 	if err = tomllimit.Check(data); err == nil {
 		err = toml.Unmarshal(data, &f)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged (%w); delete it, and run karasu catalog slurm", h.clustersFile(), err)
+		return clustersFile{}, fmt.Errorf("%s is damaged (%w); delete it, and run karasu catalog slurm or karasu catalog add again", h.clustersFile(), err)
 	}
-	return f.Clusters, nil
+	return f, nil
+}
+
+// AddMachine adds a machine type to the home's catalog, or replaces one that was added under the same name.
+func (h Home) AddMachine(m catalog.Added) error {
+	f, err := h.readClusters()
+	if err != nil {
+		return err
+	}
+	isReplaced := func(old catalog.Added) bool { return old.Cloud() == m.Cloud() && strings.EqualFold(old.Name, m.Name) }
+	f.Machines = append(slices.DeleteFunc(f.Machines, isReplaced), m)
+	if _, err := catalog.Builtin().WithAdded(f.Machines); err != nil { // the daemon could not start with it
+		return err
+	}
+	return h.writeClusters(f)
 }
 
 // SaveCluster adds a cluster to the home's catalog, or updates the one with its label. Partitions that
 // the cluster no longer has are kept, because runs may name them. So are the names that were declared public.
 func (h Home) SaveCluster(c catalog.Cluster) error {
-	clusters, err := h.Clusters()
+	f, err := h.readClusters()
 	if err != nil {
 		return err
 	}
+	clusters := f.Clusters
 	at := slices.IndexFunc(clusters, func(stored catalog.Cluster) bool { return stored.Infrastructure == c.Infrastructure })
 	if at < 0 {
 		at, clusters = len(clusters), append(clusters, catalog.Cluster{})
@@ -80,15 +101,16 @@ func (h Home) SaveCluster(c catalog.Cluster) error {
 		return err
 	}
 	clusters[at] = c
-	return h.writeClusters(clusters)
+	return h.writeClusters(clustersFile{clusters, f.Machines})
 }
 
 // DeclarePartitions makes the names of some partitions of a stored cluster public, and hides those of others.
 func (h Home) DeclarePartitions(infrastructure string, public, hidden []string) error {
-	clusters, err := h.Clusters()
+	f, err := h.readClusters()
 	if err != nil {
 		return err
 	}
+	clusters := f.Clusters
 	at := slices.IndexFunc(clusters, func(c catalog.Cluster) bool { return c.Infrastructure == infrastructure })
 	if at < 0 {
 		return fmt.Errorf("the machine types of %s are not from Slurm; declare their names in the column public of the catalog file", infrastructure)
@@ -104,27 +126,30 @@ func (h Home) DeclarePartitions(infrastructure string, public, hidden []string) 
 	if _, err := catalog.Builtin().WithCluster(infrastructure, clusters[at]); err != nil {
 		return err
 	}
-	return h.writeClusters(clusters)
+	return h.writeClusters(clustersFile{clusters, f.Machines})
 }
 
-func (h Home) writeClusters(clusters []catalog.Cluster) error {
+func (h Home) writeClusters(f clustersFile) error {
 	text := bytes.NewBufferString(clustersHeading)
-	if err := toml.NewEncoder(text).Encode(clustersFile{clusters}); err != nil {
+	if err := toml.NewEncoder(text).Encode(f); err != nil {
 		return err
 	}
 	return statefile.Write(h.clustersFile(), text.Bytes())
 }
 
-// withClusters returns a catalog with the partitions of the home's clusters.
+// withClusters returns a catalog with the partitions of the home's clusters, and its added machine types.
 func (h Home) withClusters(machines *catalog.Catalog) (*catalog.Catalog, error) {
-	clusters, err := h.Clusters()
+	f, err := h.readClusters()
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range clusters {
+	for _, c := range f.Clusters {
 		if machines, err = machines.WithCluster(ClustersFileName, c); err != nil {
 			return nil, err
 		}
 	}
-	return machines, nil
+	if len(f.Machines) == 0 {
+		return machines, nil
+	}
+	return machines.WithAdded(f.Machines)
 }

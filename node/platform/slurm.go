@@ -34,7 +34,7 @@ func (p *Plan) sbatch() (string, error) {
 	node := cmp.Or(m.Name, c.GetMachineType())
 	isStandIn := p.Infrastructure == "" && catalog.IsStandIn(model.Unlabelled, node)
 	isThreaded := model.FrameworkOf(p.Framework).Threaded
-	if isStandIn && isThreaded && node == "core" {
+	if isStandIn && isThreaded && node == "core" || catalog.IsOnHost(node) {
 		p.Notes = append(p.Notes, threadsAdvice)
 		return oneTask(int(c.GetScaleOut())), nil
 	}

@@ -63,6 +63,11 @@ func LabelCommand(job string) string {
 	return "karasu jobs set " + terminal.ShellWord(job) + " --infrastructure SLUG --framework SLUG --algorithm SLUG --machine-type NAME"
 }
 
+// NameProgramCommand is [LabelCommand] for a job whose other labels Karasu can assume.
+func NameProgramCommand(job string) string {
+	return "karasu jobs set " + terminal.ShellWord(job) + " --algorithm NAME"
+}
+
 // JobLabels names one of a job's workloads.
 func JobLabels(l *karasuv1.JobLabels) string {
 	text := Title(l)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 var (
@@ -12,7 +13,7 @@ var (
 	answerLine    = lazyregexp.New(`^(?:Result: |Best so far: |Worth it: |Not worth it: |(?:\S+: |No completed run .*\. )?(?:Use \d|Start with \d|Keep as is))`)
 	warningLine   = lazyregexp.New(`^ *(?:karasu: )?(?i:warning)\b|^The runs of .* are in doubt`)
 	// countedSize matches a size that only counts. A cluster's partition may be called core or gpu, so 4xgpu need not be four GPUs.
-	countedSize = lazyregexp.New(`^( *\(?)(\d+)x(rank|node|worker)([,.:;)]*)$`)
+	countedSize = lazyregexp.New(`^( *\(?)(\d+)x(rank|node|worker|host-\d+c-\d+g-1cpu)([,.:;)]*)$`)
 )
 
 // prose wraps each line that is not code.
@@ -77,6 +78,9 @@ func inWords(word, before string) string {
 		return withoutReservedLabel(word)
 	}
 	opening, count, noun, closing := m[1], m[2], m[3], m[4]
+	if catalog.IsPart(noun) {
+		noun = "core"
+	}
 	if count != "1" {
 		noun += "s"
 	}

@@ -25,7 +25,9 @@ type confirmation struct {
 	Job string
 	// Jobs is empty if there is nothing to confirm.
 	Jobs, Topics []string
-	Doubts       []*karasuv1.Doubt
+	// AssumedTopics are those of the Topics whose later jobs the approval covers too.
+	AssumedTopics []string
+	Doubts        []*karasuv1.Doubt
 	// Resumes is true if the job is retracted.
 	Resumes bool
 	IsHeld  bool
@@ -51,7 +53,7 @@ func (c *confirmation) State() string {
 		findings = append(findings, d.GetJob()+" "+d.GetKind()+" "+d.GetReason())
 	}
 	slices.Sort(findings)
-	return digest(fmt.Sprintf("%t %d %q %q %q", c.Resumes, c.retractions, c.Jobs, c.Topics, findings))
+	return digest(fmt.Sprintf("%t %d %q %q %q %q", c.Resumes, c.retractions, c.Jobs, c.Topics, c.AssumedTopics, findings))
 }
 
 // Back returns the page that the user has come from.
@@ -89,7 +91,7 @@ func (s *site) confirmationOfPending(ctx context.Context, jobs []string) (*confi
 	}
 	concernsOthers := func(d *karasuv1.Doubt) bool { return !slices.Contains(res.GetJobs(), d.GetJob()) }
 	return &confirmation{
-		Jobs: res.GetJobs(), Topics: res.GetTopics(), Doubts: slices.DeleteFunc(res.GetDoubts(), concernsOthers),
+		Jobs: res.GetJobs(), Topics: res.GetTopics(), AssumedTopics: res.GetAssumedTopics(), Doubts: slices.DeleteFunc(res.GetDoubts(), concernsOthers),
 		records: unpublished(slices.Concat(res.GetPreview().GetRecords(), res.GetPreview().GetOtherRecords())), retractions: s.retractions.Load(),
 	}, nil
 }
@@ -123,7 +125,7 @@ func (s *site) publish(ctx context.Context, r request) (next string, err error) 
 	if c.Resumes {
 		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: c.Job, Undo: true})
 	} else {
-		_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: c.Jobs})
+		_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: c.Jobs, AssumedTopics: c.AssumedTopics})
 	}
 	if err == nil && c.Resumes { // a job that also lacks approval needs a second confirmation
 		if j, err := s.sharingOf(ctx, c.Job); err == nil && j.GetState() == stateUnapproved {

@@ -1,6 +1,7 @@
 package wrapper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -112,6 +113,7 @@ func (s Site) ranks(c *karasuv1.Configuration) int {
 	if s.Infrastructure == "" {
 		infrastructures = s.Catalog.Clouds()
 	}
+	infrastructures = append(infrastructures, catalog.Hosts) // a job may have got that label after its site was read
 	var vcpus []int
 	for _, name := range infrastructures {
 		if m, err := s.Catalog.Lookup(name, c.GetMachineType()); err == nil {
@@ -130,8 +132,8 @@ func (s Site) ranks(c *karasuv1.Configuration) int {
 // checkRanks returns an error if a command has a placeholder for ranks that cannot be filled.
 func (s Site) checkRanks(words []string, c *karasuv1.Configuration) error {
 	if template(words).has(ranksPlaceholder) && s.ranks(c) == 0 {
-		return fmt.Errorf("%s needs the vCPUs of %s, which this home's catalog does not have; add the machine type to it, or use %s",
-			ranksPlaceholder, c.GetMachineType(), nodesPlaceholder)
+		return fmt.Errorf("%s needs the vCPUs of %s, which this home's catalog does not have; use %s, or add it: %s",
+			ranksPlaceholder, c.GetMachineType(), nodesPlaceholder, cmp.Or(s.Catalog, catalog.Builtin()).AddCommand(s.Infrastructure, c.GetMachineType()))
 	}
 	return nil
 }

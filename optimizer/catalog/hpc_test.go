@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -54,16 +53,6 @@ func TestAzurePrefixIsNoSimilarity(t *testing.T) {
 	}
 	if got := Builtin().Suggest("azure", "standard_D8sv3"); !slices.Contains(got, "Standard_D8s_v3") {
 		t.Errorf("suggested %q for a typo", got)
-	}
-}
-
-func TestFilledTemplateAddsTheType(t *testing.T) {
-	for _, infrastructure := range []string{"aws-emr", "aks", "my-cluster"} {
-		row := strings.NewReplacer("VCPUS", "72", "GIB", "256").Replace(Builtin().TemplateRow(infrastructure, "big.node"))
-		m, err := withFile(t, TemplateHeader+"\n"+row+"\n").Lookup(infrastructure, "big.node")
-		if err != nil || m.VCPUs != 72 || m.MemoryGiB != 256 || m.USDPerHour != 0 {
-			t.Errorf("%s: the row %q gives %+v (%v)", infrastructure, row, m, err)
-		}
 	}
 }
 

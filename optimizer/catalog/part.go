@@ -83,7 +83,7 @@ func (p Part) Fills(cpus, gpus int) bool {
 // its share of the CPUs, or of the GPUs if that is larger.
 func (c *Catalog) part(infrastructure, name string) (MachineType, bool) {
 	p, isPart := ParsePart(strings.ToLower(strings.TrimSpace(name)))
-	node, isKnown := c.base(infrastructure, p.Node)
+	node, isKnown := c.node(infrastructure, p.Node)
 	if !isPart || !isKnown {
 		return MachineType{}, false
 	}

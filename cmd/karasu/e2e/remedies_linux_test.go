@@ -1,59 +1,45 @@
 package e2e
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 )
 
-// suggestedRows returns the catalog file that a message shows, filled in.
-func suggestedRows(t *testing.T, message string) string {
+// suggestedAddition returns the arguments of the karasu catalog add that a message shows, filled in.
+func suggestedAddition(t *testing.T, message string) string {
 	t.Helper()
-	rows := regexp.MustCompile(`(?m)^  (cloud,.*)\n  (.*)$`).FindStringSubmatch(message)
-	if rows == nil {
-		t.Fatalf("no rows in:\n%s", message)
+	command := regexp.MustCompile(`catalog add .* --memory SIZE`).FindString(message)
+	if command == "" {
+		t.Fatalf("no command in:\n%s", message)
 	}
-	return rows[1] + "\n" + strings.Replace(rows[2], "VCPUS,GIB", "24,96", 1) + "\n"
+	return strings.NewReplacer("NAME", "thin", "vcpus N", "vcpus 24", "SIZE", "96GiB").Replace(command)
 }
 
 func TestANewcomerCanAddAMachineType(t *testing.T) {
 	t.Parallel()
 	p := newNamespace(t).person("ada")
 	const line, table = "import csv - --infrastructure lab --framework mpi --algorithm solver --job a --machine-type ", "nodes,runtime_s\n1,600\n2,320\n"
-	message := p.types(line+"thin", table, 1, "--catalog machines.csv")
-	writeFile(t, p.home, "machines.csv", suggestedRows(t, message))
+	p.types(line+"thin", table, 1, "karasu catalog add thin --infrastructure lab")
+	const header = "cloud,machine_type,vcpus,memory_gib\n"
+	writeFile(t, p.home, "machines.csv", header+"lab,thin,24,96\n")
 	withFile := line + "thin --catalog " + filepath.Join(p.home, "machines.csv")
 	p.types(withFile, table, 0, "Imported 2 runs")
 	p.types(withFile, table, 0, "2 already stored")
 	p.types("recommend --job a --target 6m", "", 0, "2xthin")
 
 	// The home now has a catalog file, which another must not replace.
-	own := filepath.Join(filepath.Dir(p.configFile()), "machines.csv")
-	message = p.types(line+"fat", table, 1, own)
-	_, row, _ := strings.Cut(suggestedRows(t, message), "\n")
-	writeFile(t, p.home, "other.csv", suggestedRows(t, message))
-	p.types(line+"fat --catalog "+filepath.Join(p.home, "other.csv"), table, 2, own)
-	rows, err := os.ReadFile(own)
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, filepath.Dir(own), "machines.csv", string(rows)+row)
-	p.types(line+"fat", table, 0, "Imported 2 runs")
+	writeFile(t, p.home, "other.csv", header+"lab,wide,24,96\n")
+	message := p.types(line+"wide --catalog "+filepath.Join(p.home, "other.csv"), table, 2, "the daemon does not use --catalog")
+	p.types(suggestedAddition(t, message), "", 0)
+	p.types(line+"wide", table, 0, "Imported 2 runs")
 }
 
 func TestANewcomerCanListTheSizesOfAnOwnCluster(t *testing.T) {
 	t.Parallel()
 	p := newNamespace(t).person("ada")
-	message := p.types("catalog space lab", "", 1, "karasu init --personal", `file = "machines.csv"`)
-	lines := regexp.MustCompile(`"(cloud,.*?)" and "(.*?)"`).FindStringSubmatch(message)
-	if lines == nil {
-		t.Fatalf("no lines in:\n%s", message)
-	}
-	p.types("init --personal", "", 0)
-	writeFile(t, filepath.Dir(p.configFile()), "machines.csv", lines[1]+"\n"+strings.Replace(lines[2], "NAME,VCPUS,GIB", "thin,24,96", 1))
-	p.editConfig("[catalog]\n", "[catalog]\nfile = \"machines.csv\"\n")
+	p.types(suggestedAddition(t, p.types("catalog space lab", "", 1)), "", 0)
 	p.types("catalog space lab", "", 0, "thin")
 }
 

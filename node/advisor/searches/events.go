@@ -81,7 +81,8 @@ func (s *Search) Halt(reason string, unavailable []*karasuv1.Configuration) {
 func (s *Search) SetTerms(terms *karasuv1.TrialTerms) {
 	terms = s.takeBilling(terms)
 	asksForRepeats := terms.GetRepeats() > max(s.logbook.GetTerms().GetRepeats(), 1)
-	if asksForRepeats || allowsMore(terms, s.logbook.GetTerms()) {
+	beginsToPublish := terms.GetRepeatsForPublication() && !s.logbook.GetTerms().GetRepeatsForPublication()
+	if asksForRepeats || beginsToPublish || allowsMore(terms, s.logbook.GetTerms()) {
 		s.Continue(s.Result.Size)
 	}
 	s.reopenCheck(terms)

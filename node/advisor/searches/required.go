@@ -40,6 +40,9 @@ func (g Gate) Required(result model.Configuration) (_ model.Configuration, reaso
 // Repeats returns the number of runs that the user wants on each size that decides the result. It is at least 1.
 func (g Gate) Repeats() int { return max(int(g.logbook.GetTerms().GetRepeats()), 1) }
 
+// RepeatsForPublication reports whether the client makes the third run of a study that has two.
+func (g Gate) RepeatsForPublication() bool { return g.logbook.GetTerms().GetRepeatsForPublication() }
+
 // needsKnownSize reports whether a search should turn to a size that has worked for its user.
 func (g Gate) needsKnownSize() bool {
 	return !g.isStudy && g.hasOnlyCrashed() && len(claimedTrials(g.logbook)) == 0

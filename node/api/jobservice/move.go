@@ -20,17 +20,17 @@ import (
 
 // move renames or relabels a job, after checking all that could refuse it. It tells the response what that has done to the sizes.
 func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels, res *karasuv1.UpdateJobResponse) error {
-	m, err := s.planSizes(j, newName, from, wanted)
+	m, err := s.planSizes(j, newName, from, withAssumedLabels(j, from, wanted))
 	if err != nil {
 		return err
 	}
 	if newName == j.name && proto.Size(m.GetTo()) == 0 && m.GetNamedMachineType() == "" {
 		return nil
 	}
-	if wasPrivate := !wire.ToLabels("", from).Topic().IsLabelled(); wasPrivate {
+	if needsReview(j, m) {
 		m.Doubt = model.Doubt{Reason: model.DoubtAdoptedLabels}.Key()
 	}
-	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkStaysApart(j, m)); err != nil {
+	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkFitsHost(j, m), checkStaysApart(j, m)); err != nil {
 		return err
 	}
 	if contradiction := s.contradictionIn(j, m); contradiction.Exists() {

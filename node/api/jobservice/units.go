@@ -39,6 +39,8 @@ func inSameUnit(machines *catalog.Catalog, from *karasuv1.JobLabels, infrastruct
 			return named, nil
 		}
 		return partOf(node, part), nil
+	case from.GetInfrastructure() == catalog.Hosts && named != "" && !catalog.IsPart(named):
+		return catalog.OnNode(present, named), nil
 	case !leavesStandIn:
 		return named, nil
 	case countsGPUs(present):

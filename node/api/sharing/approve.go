@@ -28,6 +28,9 @@ func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[kara
 	if err != nil {
 		return nil, err
 	}
+	if err := s.addJobsOfTopics(ctx, selected, approved); err != nil {
+		return nil, err
+	}
 	out := &karasuv1.PreviewApprovalResponse{Future: approved.All}
 	for _, job := range slices.Sorted(maps.Keys(selected)) {
 		if selected[job].isPending(job, approved) {
@@ -45,6 +48,7 @@ func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[kara
 	if out.Preview, err = s.Preview(ctx, share.Trial{}, out.Jobs...); err != nil {
 		return nil, err
 	}
+	out.AssumedTopics = shownTopics(out.GetPreview(), approved)
 	return connect.NewResponse(out), nil
 }
 
@@ -56,9 +60,13 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 	add := private.Approvals{All: req.Msg.GetFuture()}
 	var namedByUser []string
 	var doubts findings
+	var topics []model.Topic
 	if len(req.Msg.GetJobs()) > 0 {
 		selected, err := s.approvableJobs(ctx, req.Msg.GetJobs())
 		if err != nil {
+			return nil, err
+		}
+		if topics, err = consentedTopics(req.Msg.GetAssumedTopics(), selected); err != nil {
 			return nil, err
 		}
 		for name, job := range selected {
@@ -79,7 +87,8 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 		if err := s.approveRuns(ctx, doubts); err != nil {
 			return err
 		}
-		return errors.Join(s.private.Approve(ctx, a), s.private.ReleaseHolds(ctx, namedByUser), s.private.Decide(ctx, doubts.ids(), private.Dismissed))
+		return errors.Join(s.private.Approve(ctx, a), s.private.ReleaseHolds(ctx, namedByUser), s.private.Decide(ctx, doubts.ids(), private.Dismissed),
+			s.private.Consent(ctx, topics))
 	}
 	pending, err := s.changeApprovals(ctx, approve, add)
 	if err != nil {
@@ -88,7 +97,7 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 	return connect.NewResponse(&karasuv1.ApproveJobsResponse{Pending: pending}), nil
 }
 
-// RevokeApproval makes jobs pending again and retracts their records.
+// RevokeApproval makes jobs pending again and retracts their records. For a job with assumed labels, that applies to all jobs that have them.
 func (s *Service) RevokeApproval(ctx context.Context, req *connect.Request[karasuv1.RevokeApprovalRequest]) (*connect.Response[karasuv1.RevokeApprovalResponse], error) {
 	approved, err := s.private.Approvals(ctx)
 	if err != nil {
@@ -100,10 +109,15 @@ func (s *Service) RevokeApproval(ctx context.Context, req *connect.Request[karas
 	}
 	dismissed := doubts.where(finding.isDismissed)
 	var remove private.Approvals
+	var topics []model.Topic
 	for _, job := range req.Msg.GetJobs() {
 		job = model.NormalizeName(job)
+		consented, err := s.consentedTopicsOf(ctx, job, approved)
+		topics = append(topics, consented...)
 		switch {
-		case len(dismissed.ofJob(job)) > 0:
+		case err != nil:
+			return nil, err
+		case len(dismissed.ofJob(job)) > 0, len(consented) > 0:
 		case approved.All:
 			return nil, api.Invalid("all present and future jobs are approved: revoke all approvals, or retract job %q", model.Clip(job))
 		case !slices.Contains(approved.Jobs, job):
@@ -111,11 +125,12 @@ func (s *Service) RevokeApproval(ctx context.Context, req *connect.Request[karas
 		}
 		remove.Jobs = append(remove.Jobs, job)
 	}
+	withdrawConsent := func(ctx context.Context) error { return s.private.WithdrawConsent(ctx, topics) }
 	if len(remove.Jobs) == 0 {
-		remove = approved
+		remove, withdrawConsent = approved, s.private.WithdrawAllConsent
 	}
 	revoke := func(ctx context.Context, a private.Approvals) error {
-		return errors.Join(s.private.Revoke(ctx, a), s.private.Decide(ctx, dismissed.ids(), private.Upheld))
+		return errors.Join(s.private.Revoke(ctx, a), s.private.Decide(ctx, dismissed.ids(), private.Upheld), withdrawConsent(ctx))
 	}
 	pending, err := s.changeApprovals(ctx, revoke, remove)
 	if err != nil {
@@ -146,14 +161,19 @@ func (s *Service) changeApprovals(ctx context.Context, change func(context.Conte
 	return slices.Sorted(maps.Keys(pending)), err
 }
 
-// approvable is a job that was named automatically, that is doubtful, or that an upgrade holds back.
+// approvable is a job that was named automatically, that is doubtful, that has assumed labels, or that an upgrade holds back.
 type approvable struct {
 	topics    []string
+	assumed   []model.Topic
 	autoNamed bool
 	findings  findings
 }
 
 func (j approvable) isPending(name string, approved private.Approvals) bool {
+	return j.awaitsOwnApproval(name, approved) || len(j.awaitedTopics(approved)) > 0
+}
+
+func (j approvable) awaitsOwnApproval(name string, approved private.Approvals) bool {
 	awaitsFirstApproval := j.autoNamed && !approved.Covers(name)
 	return awaitsFirstApproval || approved.HeldByUpgrade(name) || len(j.findings.open()) > 0
 }
@@ -170,10 +190,13 @@ func (s *Service) approvableJobs(ctx context.Context, names []string) (map[strin
 	}
 	all := make(map[string]approvable)
 	for _, w := range workloads {
-		name := w.Workload.Job
-		if w.AutoNamed || approvals.HeldByUpgrade(name) {
+		name, topic := w.Workload.Job, w.Workload.Topic()
+		if w.AutoNamed || approvals.HeldByUpgrade(name) || private.IsAssumed(topic) {
 			job := all[name]
-			job.topics = append(job.topics, w.Workload.Topic().String())
+			job.topics = append(job.topics, topic.String())
+			if private.IsAssumed(topic) {
+				job.assumed = append(job.assumed, topic)
+			}
 			job.autoNamed = job.autoNamed || w.AutoNamed
 			all[name] = job
 		}

@@ -88,10 +88,13 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 }
 
 // IsHeld reports whether a workload is kept from a site's other users: its job is retracted, its user is
-// ignored, or it has a doubt that has not been dismissed.
+// ignored, its topic lacks consent, or it has a doubt that has not been dismissed.
 func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, error) {
 	if job := w.Workload.Job; s.retracted.job(job) || s.ignores(users.Of(job)) {
 		return true, nil
+	}
+	if awaits, err := s.awaitsConsent(ctx, w.Workload.Topic()); awaits || err != nil {
+		return awaits, err
 	}
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})
 	return len(all.open()) > 0, err

@@ -131,9 +131,16 @@ func (s *Service) jobsBeforePreview(ctx context.Context, name string) (map[strin
 		isLabelled[job] = isLabelled[job] || w.Workload.Topic().IsLabelled()
 	}
 	for job, j := range jobs {
-		if !isLabelled[job] && j.GetState() != stateRetracted {
-			j.Reasons = append(j.Reasons, reasonUnlabelled(job))
+		if isLabelled[job] || j.GetState() == stateRetracted {
+			continue
 		}
+		reason := reasonUnlabelled(job)
+		if job == name {
+			if reason, err = s.howToLabel(ctx, job); err != nil {
+				return nil, err
+			}
+		}
+		j.Reasons = append(j.Reasons, reason)
 	}
 	doubts, err := s.findingsIn(ctx, workloads)
 	for _, f := range doubts.open() {

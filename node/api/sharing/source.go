@@ -31,6 +31,9 @@ func reasonUnlabelled(job string) string {
 // reasonDoubtful names the command that ends a doubt only to the operator, who alone can run it.
 func reasonDoubtful(ctx context.Context, f finding) string {
 	reason := fmt.Sprintf("its runs are in doubt (%s)", f.Finding)
+	if f.Reason() == model.DoubtAdoptedLabels {
+		reason = "its runs have got their labels later, and await approval"
+	}
 	if users.From(ctx) != users.Operator {
 		return reason
 	}

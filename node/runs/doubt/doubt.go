@@ -51,7 +51,7 @@ func (k Kind) Causes() string {
 	switch k {
 	case Flat:
 		return "the program does not use the added resources, as with a fixed number of ranks or threads; it fails early without an exit code; " +
-			"the work grows with the size or ends at a time limit; the values are not runtimes; or the problem is too small to scale"
+			"the work grows with the size or ends at a time limit; the values are not runtimes; other work kept the machine busy; or the problem is too small to scale"
 	case Rising:
 		return "the program failed early on the smaller size without an exit code, as after running out of memory in a pipe; it did less work there; " +
 			"or the larger size is far too large"

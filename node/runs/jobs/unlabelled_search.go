@@ -40,6 +40,13 @@ func StandInOf(s *karasuv1.Search) string {
 	return ""
 }
 
+// HostOf returns the machine on which the trials of a search, which may be nil, have run as threads. It is unknown while
+// a restart measures the job again, because the earlier trials still count.
+func HostOf(s *karasuv1.Search) (_ catalog.Host, isKnown bool) {
+	host, isKnown := catalog.ParseHost(s.GetSettings().GetHost())
+	return host, isKnown && s.GetCheck().GetRemeasurement() == nil
+}
+
 // FollowRuns gives a search the labels and the machine type that its job's runs have taken.
 func FollowRuns(s *karasuv1.Search, runs []model.Run) (isChanged bool) {
 	searched := topicOf(s.GetSettings().GetWorkload())

@@ -67,7 +67,7 @@ func (s *Service) CheckMachine(j elastic.Job) error {
 	}
 	if _, err := s.Machine(j.Topic.Infrastructure, j.MachineType); err != nil && catalog.Builtin().Accelerated(j.Topic.Infrastructure, j.MachineType) {
 		return fmt.Errorf("the GPUs of a worker are unknown: specify them with --worker-gpu or the field gpu (0 for none), "+
-			"or add the type to a catalog file: %s: %w", err.Error(), elastic.ErrInvalid)
+			"or describe the type: %s: %w", err.Error(), elastic.ErrInvalid)
 	}
 	return nil
 }

@@ -187,7 +187,11 @@ func (t *Table) noteHardwareSeries(p *plan, s *sample) {
 			cell := folded(value(record, c.at))
 			return isWord(cell) && cell != folded(value(records[0], c.at))
 		}
-		if describesHardware && slices.ContainsFunc(records, hasOtherName) {
+		switch {
+		case !describesHardware || !slices.ContainsFunc(records, hasOtherName):
+		case lower(c.name) == "machine_type":
+			t.note("to publish each series with the type in its column machine_type, give --infrastructure and no --machine-type")
+		default:
 			t.note("%q seems to name different hardware, but --machine-type applies to all rows; "+
 				"to publish each series with its own type, add a column machine_type to the table", model.Clip(c.name))
 		}

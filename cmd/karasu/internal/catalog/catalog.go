@@ -23,6 +23,7 @@ type Cmd struct {
 	Show  catalogShowCmd  `cmd:"" help:"Show one machine type."`
 	Cost  catalogCostCmd  `cmd:"" help:"Calculate the cost of a run, with driver, fees and discounts."`
 	Space catalogSpaceCmd `cmd:"" help:"List the default candidates of a search."`
+	Add   catalogAddCmd   `cmd:"" help:"Add a machine type of your own."`
 	Slurm catalogSlurmCmd `cmd:"" help:"Add the partitions of this Slurm cluster as machine types."`
 
 	Regions catalogRegionsCmd `cmd:"" help:"List regions with the carbon intensity of their grids."`
@@ -132,7 +133,11 @@ func (c catalogShowCmd) Run(a *cmdutil.App) error {
 		return printMachines(a, found, familySpeed(a, found[0].Name), c.JSON)
 	}
 	if c.Infrastructure == "" {
-		first = fmt.Errorf("%w %q%s", catalog.ErrUnknownMachineType, c.Name, didYouMean(all.Suggest("", c.Name)))
+		remedy := "; to add it: " + all.AddCommand("", c.Name)
+		if question := didYouMean(all.Suggest("", c.Name)); question != "" {
+			remedy = question + " If not, add it: " + all.AddCommand("", c.Name)
+		}
+		first = fmt.Errorf("%w %q%s", catalog.ErrUnknownMachineType, c.Name, remedy)
 	}
 	return first
 }

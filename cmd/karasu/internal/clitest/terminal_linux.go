@@ -43,6 +43,12 @@ func OpenTerminal(width int) (*Terminal, error) {
 	return t, nil
 }
 
+// Type enters text, which a program can read later.
+func (t *Terminal) Type(text string) error {
+	_, err := t.screen.WriteString(text)
+	return err
+}
+
 // Close waits until no program has the terminal open, and returns all that it has shown.
 func (t *Terminal) Close() (shown string, err error) {
 	err = t.File.Close()

@@ -11,14 +11,13 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
-// machineCheck looks up the machine types of tables, and collects catalog rows for unknown ones.
+// machineCheck looks up the machine types of tables, and collects the unknown ones.
 type machineCheck struct {
 	catalog *catalog.Catalog
 	unknown []machineName
@@ -33,12 +32,6 @@ type machineCheck struct {
 }
 
 type machineName struct{ infrastructure, machineType string }
-
-// gpuModel returns "" unless the machine type has the name of a model.
-func (u machineName) gpuModel() string {
-	spec, _ := gpu.Lookup(gpu.Parse(u.machineType))
-	return spec.Name
-}
 
 func newMachineCheck(a *cmdutil.App, file string) (*machineCheck, error) {
 	known, err := a.Catalog(file)
@@ -56,13 +49,11 @@ func (m *machineCheck) check(infrastructure, machineType string) error {
 		m.needsFile = missing != nil
 	}
 	unknown := errors.Is(err, catalog.ErrUnknownMachineType) || errors.Is(err, catalog.ErrUnknownInfrastructure)
-	if !unknown || len(m.unknown) == maxShownProblems {
-		return err
-	}
-	if machine := (machineName{infrastructure, machineType}); !slices.Contains(m.unknown, machine) {
+	machine := machineName{infrastructure, machineType}
+	if unknown && len(m.unknown) < maxShownProblems && !slices.Contains(m.unknown, machine) {
 		m.unknown = append(m.unknown, machine)
 	}
-	return err
+	return catalog.WithoutAddCommand(err)
 }
 
 // nodeSize is zero for an unknown machine type, which check reports.
@@ -97,48 +88,28 @@ func (m *machineCheck) withGPUs(infrastructure, partition, gpuType string) strin
 	return name
 }
 
-// note prints the rows that were collected since the last call.
+// note prints the commands that add the machine types which were collected since the last call.
 func (m *machineCheck) note(a *cmdutil.App) {
-	if len(m.unknown) == 0 {
-		return
-	}
-	hasGPUs := slices.ContainsFunc(m.unknown, func(u machineName) bool { return u.gpuModel() != "" })
-	rows := []string{catalog.TemplateHeader}
-	if hasGPUs {
-		rows[0] = catalog.GPUTemplateHeader
-	}
+	var commands []string
 	for _, u := range m.unknown {
-		row := m.catalog.TemplateRow(u.infrastructure, u.machineType)
-		if hasGPUs {
-			row = m.catalog.GPUTemplateRow(u.infrastructure, u.machineType, u.gpuModel())
-		}
-		if row = report.Clean(row); !slices.Contains(rows, row) { // infrastructures may share a cloud
-			rows = append(rows, row)
+		if command := m.catalog.AddCommand(u.infrastructure, u.machineType); !slices.Contains(commands, command) { // infrastructures may share a cloud
+			commands = append(commands, command)
 		}
 	}
-	lines := "  " + strings.Join(rows, "\n  ")
-	a.Note("to add machine types, fill in these rows (the price is optional), and %s:\n%s", report.Clean(m.whereRowsGo(a)), lines)
 	m.unknown = nil
+	switch lines := strings.Join(commands, "\n  "); {
+	case lines == "":
+	case a.API != "" && !a.IsSiteUser():
+		a.Note("to add the machine types, have the daemon's operator fill in and run these, and name a catalog file that has them with --catalog:\n  %s", lines)
+	case a.IsSiteUser():
+		a.Note("to add the machine types, have the site's operator fill in and run:\n  %s", lines)
+	default:
+		a.Note("to add the machine types, fill in and run:\n  %s", lines)
+	}
 }
 
 // ownCatalogName is the name of a home's catalog file, unless the user has chosen another.
 const ownCatalogName = "machines.csv"
-
-// whereRowsGo completes "fill in these rows, and".
-func (m *machineCheck) whereRowsGo(a *cmdutil.App) string {
-	home, settings, err := loadHome(a)
-	switch {
-	case a.API != "":
-		return "have the daemon's operator add them to its catalog file; --catalog names your copy of that file"
-	case err == nil && settings.Catalog.File != "":
-		return "add them to " + catalogPath(home, settings)
-	case err == nil && !settings.Daemon.OnDemand:
-		return fmt.Sprintf("save them as %s, with file = %q under [catalog] in %s", filepath.Join(home.ConfigDir, ownCatalogName), ownCatalogName, home.ConfigFile())
-	case m.file != "":
-		return "add them to " + m.file
-	}
-	return "save them as " + ownCatalogName + "; then import again with --catalog " + ownCatalogName
-}
 
 func loadHome(a *cmdutil.App) (config.Home, config.Config, error) {
 	home, err := a.LocateHome()
@@ -147,13 +118,6 @@ func loadHome(a *cmdutil.App) (config.Home, config.Config, error) {
 	}
 	settings, err := config.Load(home)
 	return home, settings, err
-}
-
-func catalogPath(home config.Home, settings config.Config) string {
-	if filepath.IsAbs(settings.Catalog.File) {
-		return settings.Catalog.File
-	}
-	return filepath.Join(home.ConfigDir, settings.Catalog.File)
 }
 
 // provideToDaemon makes --catalog the file of a personal home that has none, if the daemon would otherwise reject the table.
@@ -169,7 +133,7 @@ func (m *machineCheck) provideToDaemon(a *cmdutil.App) error {
 	case err != nil:
 		return nil //nolint:nilerr // the request reports a missing home, and a daemon may have another configuration
 	case settings.Catalog.File != "" || !settings.Daemon.OnDemand:
-		a.Note("the daemon does not use --catalog; if it rejects a machine type, copy the rows of %s, and %s", report.Clean(m.file), report.Clean(m.whereRowsGo(a)))
+		a.Note("the daemon does not use --catalog; if it rejects a machine type of %s, add that with karasu catalog add", report.Clean(m.file))
 		return nil
 	}
 	copied, err := adoptCatalog(home, m.file)

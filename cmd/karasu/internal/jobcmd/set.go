@@ -8,8 +8,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -36,6 +38,7 @@ type SetCmd struct {
 func (SetCmd) Help() string {
 	return `A name or a label moves the job's runs, search, tuning and any retraction together. With
 --make-current, --new-version, --use-version or --undo-version, labels only select a workload.
+A program whose trials ran as threads of one machine needs only --algorithm.
 
 Examples:
   karasu jobs set etl --name nightly-orders
@@ -73,12 +76,19 @@ func (c SetCmd) Run(a *cmdutil.App) error {
 	if renames {
 		a.Note("change --job in your scripts too; the name %s now means a new job, which has no size until you give it one", report.Clean(request.GetJob()))
 	}
-	if request.GetLabels() != nil {
+	namesProgram := isOnHost(res.GetDetails()) && c.Algorithm != ""
+	if namesProgram {
+		noteThirdRun(a, res.GetDetails())
+	} else if request.GetLabels() != nil {
 		a.Note("correct the labels in your scripts and tables too; the job's costs follow its infrastructure and machine type")
 	}
 	noteGPUs(a, res)
 	noteWholeNodes(a, currentMachineType(before.GetDetails()), currentMachineType(res.GetDetails()))
-	return c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
+	err = c.Show(a, res.GetDetails(), func(w *bytes.Buffer) { printDetails(w, res.GetDetails(), !a.PublishesNothing()) })
+	if err != nil || c.JSON || !namesProgram {
+		return err
+	}
+	return sharecmd.OfferToPublish(a, res.GetDetails().GetJob())
 }
 
 // currentMachineType returns that of the job's latest run in its current workload, or "".
@@ -87,6 +97,17 @@ func currentMachineType(d *karasuv1.JobDetails) string {
 		return ""
 	}
 	return d.GetWorkloads()[0].GetLabels().GetMachineType()
+}
+
+func isOnHost(d *karasuv1.JobDetails) bool {
+	return len(d.GetWorkloads()) > 0 && d.GetWorkloads()[0].GetLabels().GetInfrastructure() == catalog.Hosts
+}
+
+// noteThirdRun says how a study on two sizes gets the run that publication needs.
+func noteThirdRun(a *cmdutil.App, d *karasuv1.JobDetails) {
+	if d.GetRuns() == share.DefaultMinimumRuns-1 {
+		a.Note("publication needs a third run; repeat the job's karasu search run to make it")
+	}
 }
 
 // noteGPUs warns if the job's new machine type does not describe the GPUs of its runs.

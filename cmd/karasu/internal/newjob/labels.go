@@ -27,21 +27,14 @@ func errSeveralInfrastructures(names []string) error {
 	return missingFlagsError{"--infrastructure is missing, and several are known: " + strings.Join(names, ", ")}
 }
 
-// Label fills in the framework and the infrastructure of a new job, or names all labels that it cannot infer.
-// launcher is nil if there is no command.
-func Label(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) error {
-	assumed, err := inferLabels(a, w, launcher)
-	noteAssumed(a, assumed)
-	return err
-}
-
 func noteAssumed(a *cmdutil.App, flags []string) {
 	for _, flag := range flags {
 		a.Note("assuming %s", flag)
 	}
 }
 
-// inferLabels is [Label], but returns the flags that it has assumed.
+// inferLabels fills in the framework and the infrastructure of a new job, or names all labels that it cannot infer.
+// It returns the flags that it has assumed. launcher is nil if there is no command.
 func inferLabels(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launcher) (assumed []string, err error) {
 	if launcher != nil && launcher.Spark && w.GetFramework() == "" {
 		w.Framework = spark
@@ -55,6 +48,10 @@ func inferLabels(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launche
 		if topics, err = knownTopics(a); err != nil {
 			return nil, err
 		}
+	}
+	// Labels that a command infers are published without consent, so those that Karasu has assumed must not complete them.
+	if launcher != nil {
+		topics = slices.DeleteFunc(topics, func(t knownTopic) bool { return t.Infrastructure == catalog.Hosts })
 	}
 	for _, label := range []struct {
 		flag  string
@@ -118,7 +115,7 @@ func topicsOfOwnRuns(a *cmdutil.App) (topics []knownTopic, err error) {
 	const latestRuns = 500
 	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Limit: latestRuns})
 	for _, r := range res.GetRuns() {
-		if IsOnStandIn(r) {
+		if namesNoMachines(r) {
 			continue
 		}
 		w := r.GetWorkload()

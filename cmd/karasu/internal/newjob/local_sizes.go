@@ -17,7 +17,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// assumeSizes lists the candidates of a search without labels. Threads on this machine stay within its cores.
+// assumeSizes lists the candidates of a search that counts its command's own unit. Threads on this machine stay within its cores.
 // Any other study keeps the daemon's defaults.
 func assumeSizes(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) {
 	isLocal := RunsThreadsHere(launcher)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor/searches"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -30,9 +31,14 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		return err
 	}
 	inheritProgram(w, latest, launcher)
-	if IsOnStandIn(latest) && namesMachines(s, launcher) {
+	if belongsOnHost(s, latest, launcher) {
+		assumeHost(a, s)
+		assumeSizes(a, s, launcher)
+		return nil
+	}
+	if namesNoMachines(latest) && namesMachines(s, launcher) {
 		latest = nil
-		if w.GetInfrastructure() == model.Unlabelled { // a restart has kept it
+		if IsAssumedInfrastructure(w.GetInfrastructure()) { // a restart has kept it
 			w.Infrastructure = ""
 		}
 	}
@@ -62,12 +68,18 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		if ownType, err = onlyMachineType(a, w); err != nil {
 			return err
 		}
+		if ownType != "" && RunsThreadsHere(launcher) { // a whole machine would start on all of its cores, and then exceed them
+			ownType = catalog.Part{Node: ownType, CPUs: 1}.MachineType()
+		}
 		if ownType != "" {
 			a.Note("assuming --machine-types %s", report.Clean(ownType))
 		}
 	}
 	if ownType != "" {
 		s.MachineTypes, s.MachineTypesAssumed = []string{ownType}, true
+	}
+	if RunsThreadsHere(launcher) && searches.CountsRanks(cmp.Or(w.GetInfrastructure(), latest.GetWorkload().GetInfrastructure()), ownType) {
+		assumeSizes(a, s, launcher)
 	}
 	if launcher.Slurm && len(s.GetScaleOuts()) == 0 {
 		s.ScaleOuts = slurmSizes(launcher)

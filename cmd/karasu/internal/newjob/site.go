@@ -155,7 +155,7 @@ func InfrastructureOf(a *cmdutil.App, job, given string) (string, error) {
 		return given, nil
 	}
 	latest, err := LatestRun(a, job)
-	if IsOnStandIn(latest) {
+	if namesNoMachines(latest) {
 		return "", nil
 	}
 	return latest.GetWorkload().GetInfrastructure(), err

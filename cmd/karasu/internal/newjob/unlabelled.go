@@ -29,10 +29,18 @@ func IsOnStandIn(run *karasuv1.Run) bool {
 	return catalog.IsStandIn(run.GetWorkload().GetInfrastructure(), run.GetConfiguration().GetMachineType())
 }
 
+// namesNoMachines reports whether the user has named no machines for a run, which may be nil.
+func namesNoMachines(run *karasuv1.Run) bool { return IsOnStandIn(run) || isOnHost(run) }
+
+// IsAssumedInfrastructure reports whether a label is one of a job whose machines the user has not named.
+func IsAssumedInfrastructure(label string) bool {
+	return label == model.Unlabelled || label == catalog.Hosts
+}
+
 // inheritProgram keeps a job on a stand-in from needing further labels once it gets machines. The framework of a
-// Slurm job's named program is left to [Label], as it is for a job without runs.
+// Slurm job's named program is left to [inferLabels], as it is for a job without runs.
 func inheritProgram(w *karasuv1.Workload, latest *karasuv1.Run, launcher *wrapper.Launcher) {
-	if !IsOnStandIn(latest) {
+	if !namesNoMachines(latest) {
 		return
 	}
 	stored := latest.GetWorkload()
@@ -58,11 +66,11 @@ func namesMachines(s *karasuv1.SearchSettings, launcher *wrapper.Launcher) bool 
 		return true
 	}
 	isMachine := func(name string) bool { return !catalog.IsUnit(name) }
-	hasInfrastructure := cmp.Or(s.GetWorkload().GetInfrastructure(), model.Unlabelled) != model.Unlabelled
+	hasInfrastructure := !IsAssumedInfrastructure(cmp.Or(s.GetWorkload().GetInfrastructure(), model.Unlabelled))
 	return hasInfrastructure || slices.ContainsFunc(machineTypesOf(s), isMachine)
 }
 
-// labelNew is [Label] for a job with a command. A search whose machines nobody has named counts the command's own unit.
+// labelNew is [inferLabels] for a job with a command. A search whose machines nobody has named counts the command's own unit.
 func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
 	w := s.GetWorkload()
 	isPlainProgram := w.GetInfrastructure()+w.GetFramework()+w.GetAlgorithm() == "" && !launcher.Spark && !namesMachines(s, launcher)
@@ -72,8 +80,9 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	lacksLabels := lacksFlags || w.GetInfrastructure() == model.Unlabelled
 	lacksMachineType := len(machineTypesOf(s)) == 0 && !launcher.SetsMachineType
 	hasUnknownMachines := needsNoLabels && err == nil && lacksMachineType && !hasOnlyMachineType(a, w)
+	runsOnNoCluster := lacksMachineType && IsLocalProgram(launcher)
 	switch {
-	case needsNoLabels && lacksLabels, hasUnknownMachines:
+	case needsNoLabels && (lacksLabels || runsOnNoCluster), hasUnknownMachines:
 		searchWithoutLabels(a, s, launcher)
 		return nil
 	case lacksFlags && isPlainProgram && !statesGoal(s):
@@ -124,7 +133,14 @@ func searchWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *w
 	if !namesProgram && cmdutil.IsTerminal(a.Stderr) { // the user expects no peers, and the result says that nothing is published
 		return
 	}
-	a.Note("the %s lacks labels, so it uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types", kind)
+	switch {
+	case isGiven(w.GetFramework()) && isGiven(w.GetAlgorithm()):
+		a.Note("the %s lacks labels, so it is not published; that needs --infrastructure and --machine-types", kind)
+	case IsLocalProgram(launcher) && !exceedsHost(s) && !isGiven(w.GetAlgorithm()):
+		a.Note("the %s lacks labels, so it uses no peer's runs; those need --algorithm", kind)
+	default:
+		a.Note("the %s lacks labels, so it uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types", kind)
+	}
 }
 
 // LabelEarlierRuns gives a job's unlabelled runs the labels of its new search, whose settings must be complete.

@@ -69,12 +69,12 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	w, err := c.workload(a)
+	w := c.WorkloadFlags.Message(c.Job)
+	settings, err := c.SettingsFlags.Message(a, w)
 	if err != nil {
 		return err
 	}
-	settings, err := c.SettingsFlags.Message(a, w)
-	if err != nil {
+	if err := c.label(a, settings); err != nil {
 		return err
 	}
 	res, err := c.ask(a, client, settings)
@@ -171,16 +171,15 @@ func (c RecommendCmd) current() *karasuv1.Configuration {
 	return c.Baseline.Message()
 }
 
-// workload returns the job's description. The daemon fills in the labels of a stored job.
-func (c RecommendCmd) workload(a *cmdutil.App) (*karasuv1.Workload, error) {
-	w := c.WorkloadFlags.Message(c.Job)
+// label completes the description of a new job. The daemon fills in the labels of a stored one.
+func (c RecommendCmd) label(a *cmdutil.App, settings *karasuv1.SearchSettings) error {
 	if c.Algorithm == "" || c.Framework != "" && c.Infrastructure != "" {
-		return w, nil
+		return nil
 	}
 	if c.Job != "" {
 		if latest, err := newjob.LatestRun(a, c.Job); err != nil || latest != nil {
-			return w, err
+			return err
 		}
 	}
-	return w, newjob.Label(a, w, nil)
+	return newjob.LabelForAdvice(a, settings)
 }

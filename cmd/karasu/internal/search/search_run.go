@@ -75,6 +75,7 @@ trial does not complete, a closing run on the result writes the job's output aga
 Examples:
 
   karasu search run --job solver --efficiency 70% --nodes 1,2,4,8 -- ./solver {ranks}
+  karasu search run --job pack --algorithm xz --efficiency 70% -- xz -kf -T{ranks} data.tar
   karasu search run --job segments --algorithm kmeans --input 80GB --target 30m -- \
       spark-submit segments.py
   karasu search run --job md --algorithm gromacs -- sbatch md.sh

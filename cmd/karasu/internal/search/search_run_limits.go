@@ -50,14 +50,7 @@ func (c searchRunCmd) newLauncher(a *cmdutil.App) (*wrapper.Launcher, error) {
 
 // stopsAtCost reports whether a program is ended at the stated limit without --stoppable. Its other trials run to their end.
 func (c searchRunCmd) stopsAtCost(launcher *wrapper.Launcher) bool {
-	return c.statedLimit() != "" && c.Stoppable == nil && !launcher.Stoppable && isLocalProgram(launcher)
-}
-
-// isLocalProgram reports whether a command certainly runs its threads on this machine. A script behind a
-// program such as timeout could start its work anywhere.
-func isLocalProgram(launcher *wrapper.Launcher) bool {
-	namesScript := launcher.Outline().GetScripts() != ""
-	return newjob.RunsThreadsHere(launcher) && !namesScript && !launcher.OutlivesCommand
+	return c.statedLimit() != "" && c.Stoppable == nil && !launcher.Stoppable && newjob.IsLocalProgram(launcher)
 }
 
 // checkParallel refuses trials that would slow each other down, because they are ranks or threads of one machine.
@@ -70,7 +63,7 @@ func (c searchRunCmd) checkParallel(launcher *wrapper.Launcher, settings *karasu
 	isWholeMachine := func(name string) bool {
 		return !catalog.IsPart(name) && !catalog.IsStandIn(settings.GetWorkload().GetInfrastructure(), name)
 	}
-	if slices.ContainsFunc(machineTypes, isWholeMachine) && !isLocalProgram(launcher) {
+	if slices.ContainsFunc(machineTypes, isWholeMachine) && !newjob.IsLocalProgram(launcher) {
 		return nil
 	}
 	return cmdutil.Usagef("with --parallel, the trials would share this machine's cores, and their runtimes would be wrong; " +

@@ -4,7 +4,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -43,6 +45,15 @@ func (c searchRunCmd) askToPublish(a *cmdutil.App) (publication, error) {
 	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
 	p.Peers, p.OperatorJob = int(status.GetPeers()), res.Msg.GetOperatorJob()
 	return p, err
+}
+
+// offerToPublish asks for the consent that a search with assumed labels awaits. p may be nil.
+func (c searchRunCmd) offerToPublish(a *cmdutil.App, state *karasuv1.SearchState, p *publication) error {
+	isAssumed := state.GetSettings().GetWorkload().GetInfrastructure() == catalog.Hosts
+	if c.JSON || !isAssumed || p == nil || p.State != "unapproved" {
+		return nil
+	}
+	return sharecmd.OfferToPublish(a, c.Job)
 }
 
 func (p publication) describe(job string) string {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -37,7 +36,7 @@ func (c searchRunCmd) locate(a *cmdutil.App, launcher *wrapper.Launcher) (*wrapp
 func (c searchRunCmd) knownInfrastructure(a *cmdutil.App) (string, error) {
 	existing, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job})
 	searched := existing.GetState().GetSettings().GetWorkload().GetInfrastructure()
-	mayMove := c.Restart && (c.Infrastructure != "" || searched == model.Unlabelled)
+	mayMove := c.Restart && (c.Infrastructure != "" || newjob.IsAssumedInfrastructure(searched))
 	if mayMove || connect.CodeOf(err) == connect.CodeNotFound {
 		return newjob.InfrastructureOf(a, c.Job, c.Infrastructure)
 	}

@@ -28,7 +28,8 @@ type shareApproveCmd struct {
 func (shareApproveCmd) Help() string {
 	return `Jobs from logs or karasu run that match no rule stay private until approved. So does
 any job whose runs, sizes or labels an upgrade changes, and any whose runs are in doubt, such as
-one with a flat curve. This command shows every record that would be published and asks for
+one with a flat curve. A program that you have named with --algorithm alone needs one approval,
+which covers all of its jobs. This command shows every record that would be published and asks for
 confirmation. Job names are never published, and the sharing policy still applies.
 
 Examples:
@@ -59,17 +60,29 @@ func (c shareApproveCmd) Run(a *cmdutil.App) error {
 	if err := c.Show(a, res.Msg, func(w *bytes.Buffer) { printApproval(w, res.Msg) }); err != nil || c.DryRun || len(jobs) == 0 && !c.Future {
 		return err
 	}
-	what := report.Counted(len(jobs), "job")
-	if c.Future {
-		what += " and all future jobs"
-	}
-	if !c.Yes && !a.Confirm("Approve "+what+" for publishing?") {
+	if !c.Yes && !a.Confirm("Approve "+c.describe(len(jobs))+" for publishing?") {
 		return errors.New("nothing was approved; answer y, or pass --yes")
 	}
-	if _, err := client.ApproveJobs(a.Ctx, connect.NewRequest(&karasuv1.ApproveJobsRequest{Jobs: jobs, Future: c.Future})); err != nil || c.JSON {
+	request := &karasuv1.ApproveJobsRequest{Jobs: jobs, Future: c.Future, AssumedTopics: res.Msg.GetAssumedTopics()}
+	approved, err := client.ApproveJobs(a.Ctx, connect.NewRequest(request))
+	if err != nil || c.JSON {
 		return err
 	}
-	return a.Print(func(w *bytes.Buffer) { fmt.Fprintf(w, "Approved %s.\n", what) })
+	waiting := slices.DeleteFunc(approved.Msg.GetPending(), func(job string) bool { return !slices.Contains(jobs, job) })
+	return a.Print(func(w *bytes.Buffer) {
+		fmt.Fprintf(w, "Approved %s.\n", c.describe(len(jobs)-len(waiting)))
+		if len(waiting) > 0 {
+			fmt.Fprintf(w, "Still awaiting approval, because the preview had no record to show yet: %s.\n", report.FirstNames(waiting))
+		}
+	})
+}
+
+// describe names what is approved.
+func (c shareApproveCmd) describe(jobs int) string {
+	if c.Future {
+		return report.Counted(jobs, "job") + " and all future jobs"
+	}
+	return report.Counted(jobs, "job")
 }
 
 func (c shareApproveCmd) revoke(a *cmdutil.App, client karasuv1connect.ApprovalServiceClient) error {
@@ -108,6 +121,10 @@ func printApproval(w *bytes.Buffer, m *karasuv1.PreviewApprovalResponse) {
 	}
 	fmt.Fprintln(w, "Their topics (public):")
 	for _, topic := range m.GetTopics() {
-		fmt.Fprintf(w, "  %s\n", report.TopicTitle(topic))
+		note := ""
+		if slices.Contains(m.GetAssumedTopics(), topic) {
+			note = " (its later jobs are then published without asking)"
+		}
+		fmt.Fprintf(w, "  %s%s\n", report.TopicTitle(topic), note)
 	}
 }

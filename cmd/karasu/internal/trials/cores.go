@@ -20,7 +20,8 @@ func (r *Runner) warnOfTooFewCores(t *trial) {
 // exceedsCores is false for a job that names its machines or states its runtime, because that may run anywhere.
 func (r *Runner) exceedsCores(t *trial) bool {
 	launcher := r.Launch.Launcher
-	namesNoMachine := catalog.IsStandIn(r.state.GetSettings().GetWorkload().GetInfrastructure(), t.Configuration.MachineType)
+	infrastructure := r.state.GetSettings().GetWorkload().GetInfrastructure()
+	namesNoMachine := catalog.IsStandIn(infrastructure, t.Configuration.MachineType) || infrastructure == catalog.Hosts
 	mayRunHere := namesNoMachine && launcher.CountsRanks() && !launcher.HidesSlurm && t.ending.StatedSeconds == 0
 	return mayRunHere && t.Configuration.ScaleOut > runtime.NumCPU()
 }

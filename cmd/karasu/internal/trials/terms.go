@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -46,6 +47,7 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 	terms.ChangedCommand, terms.Outline = r.changedCommand(), launcher.Outline()
 	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.IsCostPerVersion
 	terms.MaxCoreHours, terms.Repeats = r.Limits.CoreHours, count(r.Limits.Repeats)
+	terms.RepeatsForPublication = r.state.GetSettings().GetWorkload().GetInfrastructure() == catalog.Hosts && r.Limits.Runs >= share.DefaultMinimumRuns
 	if r.Short != nil {
 		terms.ShortSeconds = r.Short.Seconds
 	}
