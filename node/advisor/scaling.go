@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model/ensemble"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/advisor/study"
+	"github.com/karasu-project/karasu/node/peers/measured"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -33,8 +34,8 @@ func (t *evidence) withMeasurements(forecast scalingCurve) scalingCurve {
 	out := scalingCurve{name: forecast.name, resources: forecast.resources}
 	for i, size := range forecast.Curve {
 		c := forecast.configuration(i)
-		if measured := t.measuredOn(c); measured.Runs > 0 {
-			size = measured
+		if run := t.measuredOn(c); run.Runs > 0 {
+			size = run
 		} else if t.has(c) {
 			continue
 		}
@@ -90,7 +91,26 @@ func (a *Advisor) scaling(ctx context.Context, ev *evaluation, chosen model.Conf
 	if out == nil || ev.settings.GetSolo() {
 		return out, nil
 	}
+	if ev.goal.IsStudy() {
+		var err error
+		if out.MeasuredCurves, err = a.peersCurves(ev, curve.resources); err != nil {
+			return nil, err
+		}
+	}
 	return out, a.addPeersSpeedUp(ctx, out, curve, ev.workload)
+}
+
+// peersCurves returns what peers have measured of a study's program with the nearest input, on its kind of node.
+func (a *Advisor) peersCurves(ev *evaluation, ours model.Resources) ([]*karasuv1.MeasuredCurve, error) {
+	if model.IsFallbackAlgorithm(ev.workload.Algorithm) {
+		return nil, nil
+	}
+	published, err := a.peers.Of(a.programOf(ev.workload))
+	if err != nil {
+		return nil, err
+	}
+	isOfKind := func(theirs model.Resources) bool { return theirs.MayBeOfKind(ours.Accelerated) }
+	return measured.Question{InputBytes: ev.problem.InputBytes, MinEfficiency: ev.goal.MinEfficiency, Admits: isOfKind}.Nearest(published.Jobs), nil
 }
 
 // withoutRejected omits the forecasts for the numbers of ranks that the job's program probably rejects.

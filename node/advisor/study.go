@@ -55,14 +55,16 @@ func (a *Advisor) aimedAtStudy(r request) request {
 
 // withReference adds to a study's candidates the size that efficiency is relative to. It is the smallest that is allowed
 // or, if sizes are listed, the smallest on which one of the job's runs has completed. A search also keeps the measured sizes
-// between that and the listed ones, so that a study which is extended cannot end below its earlier result.
+// between that and the listed ones, so that a study which is extended cannot end below its earlier result. One that lists
+// none keeps all of them, because labels give it the default sizes of another machine type.
 func (r request) withReference(choices []catalog.Choice, runs []model.Run) []catalog.Choice {
 	if len(choices) == 0 {
 		return choices
 	}
 	smallest := slices.MinFunc(choices, func(x, y catalog.Choice) int { return cmp.Compare(x.Configuration.ScaleOut, y.Configuration.ScaleOut) })
 	var below []int
-	if listsNone := len(r.settings.GetScaleOuts())+len(r.settings.GetConfigurations()) == 0; listsNone {
+	listsNone := len(r.settings.GetScaleOuts())+len(r.settings.GetConfigurations()) == 0
+	if listsNone {
 		below = append(below, r.smallestAllowed(smallest.Machine))
 	}
 	if r.advising() {
@@ -76,9 +78,10 @@ func (r request) withReference(choices []catalog.Choice, runs []model.Run) []cat
 	}
 	slices.Sort(below)
 	for i, size := range slices.Compact(below) {
-		if size < smallest.Configuration.ScaleOut && (i == 0 || !r.advising()) {
-			added := smallest
-			added.Configuration.ScaleOut = size
+		added := smallest
+		added.Configuration.ScaleOut = size
+		isBelow := size < smallest.Configuration.ScaleOut && (i == 0 || !r.advising())
+		if isBelow || listsNone && !r.advising() && !slices.Contains(configurationsIn(choices), added.Configuration) {
 			choices = append(choices, added)
 		}
 	}
@@ -170,9 +173,13 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	cannotStart := ev.job.CannotStart // a search's own evaluation does not know it
 	ev = cmp.Or(concluded, ev)
 	s := ev.study(ev.problem, ev.result.Predictions)
-	nodesAlone, err := a.nodesAlone(ctx, q, ev, s)
+	alone, err := a.studyAlone(ctx, q, ev, s)
 	if err != nil {
 		return nil, err
+	}
+	nodesAlone := 0
+	if alone != nil {
+		nodesAlone = alone.Configuration.ScaleOut
 	}
 	sizes, caveats := ev.justifiedSizes(s, nodesAlone)
 	isExcluded := func(c model.Configuration) bool {
@@ -193,7 +200,7 @@ func (a *Advisor) answerStudy(ctx context.Context, q question, ev *evaluation) (
 	if repeat, isNeeded := ev.repeatOfIgnoredReference(s); isNeeded {
 		ev = ev.repeating(repeat)
 	}
-	found := &answer{model: ev, ranking: ranked, credits: a.studyCredits(ev), concluded: concluded, caveats: caveats}
+	found := &answer{model: ev, ranking: ranked, credits: a.studyCredits(ev), concluded: concluded, caveats: caveats, alone: alone}
 	if len(ranked.options) > 0 {
 		found.scaling, err = a.scaling(ctx, ev, ranked.options[0].Configuration)
 	}

@@ -41,17 +41,13 @@ func (ev *evaluation) justifiedSizes(s study.Study, nodesAlone int) (sizes []mod
 	return sizes, caveats
 }
 
-// nodesAlone returns a study's answer without other jobs, or 0 if they do not limit it.
-func (a *Advisor) nodesAlone(ctx context.Context, q question, ev *evaluation, s study.Study) (int, error) {
+// studyAlone returns a study's answer without other jobs, or nil if they do not limit it.
+func (a *Advisor) studyAlone(ctx context.Context, q question, ev *evaluation, s study.Study) (*option, error) {
 	if s.OwnCurve || q.settings.GetSolo() || len(ev.precedents()) == 0 {
-		return 0, nil
+		return nil, nil
 	}
 	q.firstOnly = false
-	alone, err := a.soloAnswer(ctx, q, ev)
-	if alone == nil {
-		return 0, err
-	}
-	return alone.Configuration.ScaleOut, nil
+	return a.soloAnswer(ctx, q, ev)
 }
 
 // precedents returns the measured curves of the other jobs with a study's label, on its kind of machine.

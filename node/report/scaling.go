@@ -72,6 +72,7 @@ func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.Scali
 	if n := s.GetPeerOrganisations(); n > 0 {
 		fmt.Fprintf(w, "PEERS is the efficiency that the program's other jobs suggest, including those of %s.\n", Counted(n, "other organisation"))
 	}
+	PrintMeasuredCurves(w, s.GetMeasuredCurves())
 }
 
 // PeersEfficiency returns the parallel efficiency of a point's speed-up according to peers.
@@ -134,6 +135,9 @@ func printStudy(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 	fmt.Fprintln(w)
 	PrintScaling(w, s, s.GetPoints())
 	fmt.Fprintf(w, "\nBased on %s.\n", Clean(strings.TrimSuffix(r.GetBasis(), ".")))
+	if alone := r.GetWithoutOthers(); alone != nil {
+		fmt.Fprintf(w, "Without any other jobs' runs, the answer is %s.\n", Configuration(alone.GetConfiguration()))
+	}
 	if ChosenPoint(s).GetRuns() == 0 {
 		fmt.Fprintln(w, "To measure the curve, give the same flags and the job's command to karasu search run.")
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/peers/measured"
+	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -65,6 +67,7 @@ func scalingCurves(contributions []*contribution) []*karasuv1.TopicCurve {
 				if len(points) >= 2 {
 					described := describeCurve(s, points)
 					described.OrganisationId, described.Organisation = c.id.String(), c.name
+					described.Measured = measured.Describe(&s, points, measured.UsualEfficiency)
 					described.Published = c.published[workload{c.id, s.Topic, s.Pseudonym}]
 					own = append(own, described)
 				}
@@ -79,6 +82,19 @@ func scalingCurves(contributions []*contribution) []*karasuv1.TopicCurve {
 		}
 	}
 	return slices.Concat(rounds...)
+}
+
+// nearestCurves returns those of a program whose input is nearest to a size, which may be 0.
+func nearestCurves(contributions []*contribution, p *program, inputBytes float64) []*karasuv1.MeasuredCurve {
+	var jobs []search.Support
+	for _, c := range contributions {
+		for _, s := range c.summaries {
+			if p.topics[shortName(s.Topic)] {
+				jobs = append(jobs, search.Support{Organisation: c.name, Owner: c.id.String(), Summary: s})
+			}
+		}
+	}
+	return measured.Question{InputBytes: inputBytes, MinEfficiency: measured.UsualEfficiency}.Nearest(jobs)
 }
 
 func longestFirst(a, b *karasuv1.TopicCurve) int {

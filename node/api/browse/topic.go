@@ -85,6 +85,7 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 	framework := ""
 	if len(programs) > 0 {
 		framework = programs[0].label.Framework
+		out.NearestCurves = nearestCurves(contributions, programs[0], req.Msg.GetInputBytes())
 	}
 	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, framework, infrastructuresOf(records)); err != nil {
 		return nil, err

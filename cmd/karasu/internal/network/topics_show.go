@@ -16,7 +16,8 @@ import (
 )
 
 type topicsShowCmd struct {
-	Topic string `arg:"" help:"A topic, a pattern such as aws-emr/*/*, a program such as spark/kmeans, or an algorithm."`
+	Topic string           `arg:"" help:"A topic, a pattern such as aws-emr/*/*, a program such as spark/kmeans, or an algorithm."`
+	Input cmdutil.ByteSize `help:"Also name the three curves whose input is nearest to this size." placeholder:"SIZE"`
 }
 
 // Help implements kong's interface for examples.
@@ -29,6 +30,7 @@ new jobs are sized. karasu ui draws that model and the curves on one chart.
 Examples:
 
   karasu topics show aws-emr/spark/kmeans
+  karasu topics show gromacs --input 20MB
   karasu topics show kmeans --json`
 }
 
@@ -41,7 +43,7 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 	if err != nil {
 		return err
 	}
-	res, err := service.DescribeTopic(a.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{Topic: c.Topic}))
+	res, err := service.DescribeTopic(a.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{Topic: c.Topic, InputBytes: float64(c.Input)}))
 	if err != nil {
 		return err
 	}
@@ -57,6 +59,9 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 			printGPUs(w, p)
 		}
 		printCurves(w, m, a.Now())
+		if c.Input > 0 {
+			report.PrintMeasuredCurves(w, m.GetNearestCurves())
+		}
 		printMachineTypes(w, m)
 		printFailures(w, m)
 		printNewest(w, m)
@@ -124,18 +129,22 @@ func printGPUs(w *bytes.Buffer, p *karasuv1.PooledProgram) {
 
 func printCurves(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now time.Time) {
 	fmt.Fprintln(w, "\nScaling, from each workload's smallest size to its largest. Inputs are rounded to a power of two:")
-	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">INPUT", ">SIZES", ">SPEED-UP", ">OF LINEAR", ">AGE", "VERDICT")
+	t := report.NewTable("ORGANISATION", "WORKLOAD", "MACHINE TYPE", ">CORES", ">INPUT", ">SIZES", ">SPEED-UP", ">OF LINEAR", ">EFFICIENT", ">AGE", "VERDICT")
 	for _, c := range m.GetCurves() {
 		smallest, largest := c.GetPoints()[0], c.GetPoints()[len(c.GetPoints())-1]
 		speedUp, input := 1/largest.GetRelativeRuntime(), report.Unknown
 		if c.GetInputBytes() > 0 {
 			input = report.Size(c.GetInputBytes())
 		}
-		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Short(c.GetWorkload()), report.TableName(c.GetMachineType()), input,
+		t.Add(report.TableName(report.Dash(c.GetOrganisation())), report.Short(c.GetWorkload()), report.TableName(c.GetMachineType()), fmt.Sprintf("%g", c.GetMeasured().GetVcpus()), input,
 			sizesOf(c), report.Times(speedUp), report.Percent(speedUp*smallest.GetVcpus()/largest.GetVcpus()),
+			fmt.Sprintf("%d (%s)", c.GetMeasured().GetEfficientNodes(), report.Percent(c.GetMeasured().GetEfficiency())),
 			report.Age(c.GetPublished(), now), report.Dash(report.ContributorVerdict(c.GetVerdict())))
 	}
 	t.HideUnknown("AGE", "VERDICT").Print(w, "No workload has run at two sizes of one machine type.")
+	if curves := m.GetCurves(); len(curves) > 0 {
+		fmt.Fprintf(w, "CORES are those of one node. EFFICIENT is the largest size with a parallel efficiency of at least %s.\n", report.Percent(curves[0].GetMeasured().GetMinEfficiency()))
+	}
 	printOmitted(w, len(m.GetCurves()), m.GetTotalCurves())
 }
 

@@ -1,0 +1,99 @@
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
+)
+
+// threadedStudy returns a study of a compiled program on this machine. The program states its runtime, so the machine's
+// load does not matter.
+func threadedStudy(t *testing.T, job string, flags ...string) []string {
+	t.Helper()
+	awk, err := exec.LookPath("awk")
+	if err != nil || runtime.NumCPU() < 2 {
+		t.Skip("needs awk and two cores")
+	}
+	const program = `BEGIN { print 60 + 1200 / ARGV[1] > ENVIRON["KARASU_RUNTIME_FILE"] }`
+	return slices.Concat([]string{"search", "run", "--job", job, "--efficiency", "70%"}, flags, []string{"--", awk, program, "{ranks}"})
+}
+
+// answers runs a command in a terminal in which the user types a line, and returns what it has shown.
+func (o *organisation) answers(line string, args ...string) string {
+	o.t.Helper()
+	terminal, err := clitest.OpenTerminal(120)
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	cmd := exec.CommandContext(o.t.Context(), o.program, args...)
+	cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal.File, terminal.File, terminal.File
+	typeErr, runErr := terminal.Type(line+"\n"), cmd.Run()
+	shown, err := terminal.Close()
+	if typeErr != nil || runErr != nil || err != nil {
+		o.t.Fatalf("karasu %s: %v, %v, %v\n%s", strings.Join(args, " "), typeErr, runErr, err, shown)
+	}
+	return overwritten.ReplaceAllString(shown, "")
+}
+
+func TestTwoHomesShareAStudyInSevenCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts daemons")
+	}
+	t.Parallel()
+	study := threadedStudy(t, "pack", "--algorithm", "xz")
+	acme, globex := newHome(t, "acme"), newHome(t, "globex")
+	onLoopback := []string{"--local", "--listen", "/ip4/127.0.0.1/tcp/0"}
+	globex.must(append([]string{"init", "--org", "globex"}, onLoopback...)...) // join would create the home, but not confine it to loopback
+
+	acme.must(append([]string{"init", "--org", "acme"}, onLoopback...)...)
+	acme.start()
+	first := acme.answers("y", study...)
+	address := regexp.MustCompile(`/ip4/127.0.0.1/tcp/\d+`).FindString(acme.must("status", "--address"))
+	invitation := regexp.MustCompile(`karasu1_\S+`).FindString(acme.must("invite", "globex", "--circle", "research", "--address", address))
+	globex.must("join", invitation, "--yes")
+	globex.start()
+	second := globex.answers("y", study...)
+
+	asksAfterPreview := regexp.MustCompile(`(?s)Result: \d+ cores.*karasu.local/openmp/xz.*run_summary.*Publish this\? \[y/N\].*Approved 1 job`)
+	if !asksAfterPreview.MatchString(first) || !asksAfterPreview.MatchString(second) {
+		t.Fatalf("want a result, a preview and a question in:\n%s\n%s", first, second)
+	}
+	if !regexp.MustCompile(`(?m)^ +acme: \d+ cores at \d\d% \(sizes 1 to \d+\)$`).MatchString(second) {
+		t.Errorf("the second study lacks the first one's curve:\n%s", second)
+	}
+	acme.eventually("a new job's answer has the partner's curve", func() bool {
+		return strings.Contains(acme.must("recommend", "--algorithm", "xz", "--efficiency", "70%"), "  globex: ")
+	})
+}
+
+// That release kept a study private that named only its program.
+func TestReleasedStudyWithOneLabelStaysPrivateUntilItIsApproved(t *testing.T) {
+	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+		study := threadedStudy(t, "pack", "--algorithm", "xz", "--nodes", "1,2")
+		isPublished := func() bool {
+			o.must("share", "publish")
+			return strings.Contains(o.must("records", "list"), "/xz")
+		}
+		o.configure("released", "")
+		o.start()
+		o.must(study...)
+		o.must("share", "approve", "--future", "--yes")
+		o.upgrade()
+		if isPublished() {
+			t.Fatal("the upgrade has published the study")
+		}
+		if out := o.must(study...); isPublished() || !strings.Contains(out, "karasu share approve --job pack") {
+			t.Fatalf("repeating the command has published the study, or does not say how to:\n%s", out)
+		}
+		if out := o.must("share", "approve", "--job", "pack", "--yes"); !isPublished() {
+			t.Errorf("the approval has not published the study:\n%s", out)
+		}
+	})
+}
