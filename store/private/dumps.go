@@ -17,7 +17,7 @@ import (
 // Import is one request of an import.
 type Import struct {
 	Runs []model.Run
-	// Interrupted are the rows of a dump that are no runs, but show that a job had several attempts.
+	// Interrupted are the rows of a dump that are not runs, but show that a job had several attempts.
 	Interrupted []allocation.Interruption
 	// Replace lets a row of a dump overrule its stored run.
 	Replace bool

@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
-// The attempts of a requeued job may arrive in different dumps. Those that are no runs stay in the job's record.
+// The attempts of a requeued job may arrive in different dumps. Those that are not runs stay in the job's record.
 
 // maxInterruptions bounds those of one job, of which the latest are kept.
 const maxInterruptions = 2000

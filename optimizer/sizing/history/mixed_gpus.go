@@ -10,7 +10,7 @@ import (
 )
 
 // MixedGPUsRemedy has sentences on how to correct the runs that [FindMixedGPUs] describes.
-const MixedGPUsRemedy = "To keep the models apart, import the job's runs again. A table that is no dump of sacct must have all of them, and needs --replace. " +
+const MixedGPUsRemedy = "To keep the models apart, import the job's runs again. Any table but a dump of sacct must have all of them, and needs --replace. " +
 	"A partition in the catalog first needs a machine type for each model, which karasu catalog slurm adds. " +
 	"Remove a run on several models at once with karasu runs delete --id ID."
 

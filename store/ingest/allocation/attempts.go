@@ -16,7 +16,7 @@ const LongestRequeue = 30 * 24 * time.Hour
 // Ending is how an attempt ended.
 type Ending uint8
 
-// The endings. An interrupted attempt is no run.
+// The endings. An interrupted attempt is not a run.
 const (
 	Succeeded Ending = iota
 	Failed
@@ -101,7 +101,7 @@ func AttemptOf(r *model.Run) Attempt {
 	return a
 }
 
-// Interruption is an attempt of a dump that is no run, because Slurm requeued, preempted or resized its job.
+// Interruption is an attempt of a dump that is not a run, because Slurm requeued, preempted or resized its job.
 type Interruption struct {
 	Job, JobID string
 	Attempt

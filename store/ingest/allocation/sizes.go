@@ -211,7 +211,8 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		case isNode && usesGPUs(a):
 			return allFillGPUs
 		case isNode:
-			return a.CPUs == 0 || !lacksItsGPUs(a) && !cpusPerNode.varies(sameCPUs) && (a.Nodes > 0 || allFillCPUs)
+			nodesAreAlike, nodesAreKnown := !lacksItsGPUs(a) && !cpusPerNode.varies(sameCPUs), a.Nodes > 0 || allFillCPUs
+			return a.CPUs == 0 || nodesAreAlike && nodesAreKnown
 		case unit.GPUs > 0:
 			return usesGPUs(a) && a.GPUs%unit.GPUs == 0
 		}
@@ -222,14 +223,16 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 	stated, node, core := g.units(), catalog.Part{}, catalog.Part{CPUs: 1}
 	return func(a model.Allocation) model.Configuration {
 		unit := core
+		fillsNodes := describes(node, a) && (usesGPUs(a) || a.CPUs == 0 || allFillCPUs)
+		hasEqualParts := haveEvenNodes && spanNodes && !cpusPerNode.varies(1) && !lacksItsGPUs(a)
 		switch at := slices.IndexFunc(stated, func(unit catalog.Part) bool { return describes(unit, a) }); {
 		case at >= 0:
 			unit = stated[at]
 		case usesGPUs(a) && !allFillGPUs:
 			unit = oneGPU
-		case describes(node, a) && (usesGPUs(a) || a.CPUs == 0 || allFillCPUs), a.CPUs > model.MaxScaleOut:
+		case fillsNodes, a.CPUs > model.MaxScaleOut:
 			unit = node
-		case haveEvenNodes && spanNodes && !cpusPerNode.varies(1) && !lacksItsGPUs(a):
+		case hasEqualParts:
 			unit.CPUs = int(cpusPerNode.most)
 		}
 		switch unit.Node = g.node.Name; {

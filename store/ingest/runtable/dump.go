@@ -42,7 +42,8 @@ type dumpColumns struct {
 	withGPUs func(infrastructure, partition, gpuType string) string
 }
 
-// planDump recognises a dump. It is none if somebody has added columns of their own, or names another size than its nodes or CPUs.
+// planDump recognises a dump. A table does not count as one if somebody has added columns of their own, or names another
+// size than its nodes or CPUs.
 func (p *plan) planDump(opts Options) {
 	find := func(keys ...string) int {
 		for _, key := range keys {
@@ -60,17 +61,19 @@ func (p *plan) planDump(opts Options) {
 	hasOwnColumns := slices.ContainsFunc(p.ignored, func(name string) bool { return !isSacctField(name) && !slices.Contains(opts.Ignore, name) })
 	isFromSacct := d.tres != absent || !hasOwnColumns && (hasBothCounts || hasOneCount && d.jobID != absent)
 	timeAt, hasTime := p.at["runtime_s"]
-	if !isFromSacct || !hasTime || !isSacctField(p.names[timeAt]) || opts.PerNode > 0 || len(p.sizeFactors) > 1 {
+	hasSacctTime, statesOwnSize := hasTime && isSacctField(p.names[timeAt]), opts.PerNode > 0 || len(p.sizeFactors) > 1
+	if !isFromSacct || !hasSacctTime || statesOwnSize {
 		return
 	}
 	sizeAt, hasSize := p.at["nodes"]
+	sizeIsNodes, sizeIsCPUs, isStated := hasSize && sizeAt == d.nodes, hasSize && sizeAt == d.cpus, opts.Reading.Size != ""
 	switch unit := opts.Reading.unit(); {
 	case !p.provides("nodes"):
 		p.at["nodes"] = max(d.nodes, d.cpus, d.tres)
-	case hasSize && sizeAt == d.nodes && opts.Reading.Size == "":
-	case hasSize && sizeAt == d.nodes && (unit == heading.Nodes || unit == ""):
+	case sizeIsNodes && !isStated:
+	case sizeIsNodes && (unit == heading.Nodes || unit == ""):
 		d.unit = model.NodeUnit
-	case hasSize && sizeAt == d.cpus && opts.Reading.Size != "" && (unit == heading.Cores || unit == heading.Threads):
+	case sizeIsCPUs && isStated && (unit == heading.Cores || unit == heading.Threads):
 		d.unit = model.CoreUnit
 	default:
 		return

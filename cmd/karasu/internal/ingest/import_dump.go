@@ -88,7 +88,7 @@ func (r *importResult) addAnswer(a *cmdutil.App, answer *karasuv1.ImportRunsResp
 	r.Unchanged += answer.GetUnchanged()
 	r.Demoted += int(answer.GetDemoted())
 	if n := answer.GetRestarted(); n > 0 {
-		note := report.Plural(int(n), "run was", "runs were") + " restarted or resized; the time of one attempt is stored, but is no measurement"
+		note := report.Plural(int(n), "run was", "runs were") + " restarted or resized; the time of one attempt is stored, but does not count as a measurement"
 		r.Notes = append(r.Notes, note)
 		a.Note("%s", note)
 	}

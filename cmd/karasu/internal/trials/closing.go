@@ -19,7 +19,7 @@ import (
 // A job that is safe to repeat is not safe to abandon: a trial that is stopped or fails may have emptied the job's real
 // output. If such a trial has ended last, a closing run writes that output again.
 //
-// A closing run is paid for, but it is no measurement. It may find the checkpoint of the trial before it, and a
+// A closing run is paid for, but it is not a measurement. It may find the checkpoint of the trial before it, and a
 // further run would reopen a search that has ended. It therefore has no claim, and the daemon gets only its cost.
 
 // ErrIncompleteOutput means that the job's output may have been damaged by a trial, and has not been written again.
