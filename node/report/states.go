@@ -67,8 +67,8 @@ func RunningTrials(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTrial) [
 	})
 }
 
-// DescribeUnfinished returns a remark for a list of searches. It is "" if the search has finished.
-func DescribeUnfinished(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTrial) string {
+// DescribeUnfinished returns a remark for a list of searches. It is "" if the search has finished, or has not begun.
+func DescribeUnfinished(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTrial, hadTrial bool) string {
 	const provisional = ", so it has only a best size so far"
 	switch phase := PhaseOfSearch(s, abandoned); {
 	case phase == SearchRunning:
@@ -77,8 +77,8 @@ func DescribeUnfinished(s *karasuv1.SearchState, abandoned []*karasuv1.LoggedTri
 		return "the command of its trial on " + Configuration(abandoned[0].GetConfiguration()) + " has gone; to continue, repeat karasu search run"
 	case phase == SearchUnfinished && len(s.GetSteps()) > 0:
 		return "the search is unfinished" + provisional
-	case phase == SearchUnfinished:
-		return "the search is unfinished, and has no run yet"
+	case phase == SearchUnfinished && hadTrial:
+		return "the search is unfinished, and no trial has added a run"
 	}
 	return ""
 }
