@@ -12,7 +12,7 @@ func TestReleasedFlatStudyCanBeConfirmedPrivately(t *testing.T) {
 		w.line(studyOfMD + "--min-runs 3" + submitMD) // enough runs to be published
 		w.types(optionsOfMD, "", 0, "--nodes=1 ")
 		w.upgrade()
-		w.types("doctor", "", 0, "md (8xmain instead of 1xmain)", "share approve --private")
+		w.types("doctor", "", 0, "md (8xmain instead of 1xmain)", "jobs confirm")
 		w.types("share approve --private", "", 2, "needs --job")
 		w.types("share approve --private --job md", "n\n", 1, "nothing was confirmed")
 		w.types(optionsOfMD, "", 0, "--nodes=8 ")

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -43,7 +44,7 @@ func (o *organisation) line(words string) string {
 func TestReleasedSlurmStudy(t *testing.T) { sinceRelease(t, "0.6.0", testQueuedStudy) }
 
 // testQueuedStudy upgrades a home with a cluster, a finished study, a job per unit of work, consents and a queued trial.
-func testQueuedStudy(t *testing.T, r release, o *organisation) {
+func testQueuedStudy(t *testing.T, _ release, o *organisation) {
 	const queued = "search run --job queued --algorithm gromacs --nodes 2 -- sbatch --begin=tomorrow --wrap true"
 	dir, submitted := o.useSlurmStandIns()
 	o.configure("released", "[share]\naccelerators = true\nall_methods = true\n")
@@ -52,17 +53,12 @@ func testQueuedStudy(t *testing.T, r release, o *organisation) {
 	const rates = "infrastructure,framework,algorithm,job,machine_type,nodes,ns/day\nslurm,mpi,namd,md,main,1,10\nslurm,mpi,namd,md,main,2,19\n"
 	o.importTable(rates)
 	o.line("share publish")
-	hasDoubts := r.version != "0.6.0"
 	state := func() object {
 		study := o.answer("search status --job flat").(object)["state"].(object)
-		kept := object{
-			"runs": o.answer("runs list"), "goal": study["settings"], "result": study["incumbent"].(object)["configuration"], "records": float64(o.status().OwnRecords),
+		return object{
+			"runs": o.answer("runs list"), "goal": study["settings"], "result": study["incumbent"].(object)["configuration"],
 			"policy": o.answer("share preview").(object)["policy"],
 		}
-		if !hasDoubts { // 0.7.0 prints no options for a flat curve
-			kept["options"] = o.line("recommend --job flat --format sbatch")
-		}
-		return kept
 	}
 	want := state()
 
@@ -79,8 +75,11 @@ func testQueuedStudy(t *testing.T, r release, o *organisation) {
 	o.importTable(rates)
 	o.line("share publish")
 	covers(t, "upgraded", want, state(), true)
-	if out, _, _ := o.run("doctor"); strings.Contains(out, "remain published: flat") == hasDoubts {
-		t.Errorf("doctor must name the flat curve if the release has published it:\n%s", out)
+	if own := o.status().OwnRecords; own > 0 { // release 0.6.0 has published the flat curve
+		t.Errorf("%d records are published", own)
+	}
+	if out, _, _ := o.run("doctor"); !regexp.MustCompile(`are held: .*flat`).MatchString(out) {
+		t.Errorf("doctor must name the flat curve:\n%s", out)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "state"), []byte("1|COMPLETED|10:00|2|main|n1|0|None|\n"), 0o600); err != nil {
 		t.Fatal(err)

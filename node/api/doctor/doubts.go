@@ -10,11 +10,9 @@ import (
 
 // doubts names the doubtful jobs, in groups that need the same command.
 func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
-	var held, published, unconfirmed []string
+	var held, unconfirmed []string
 	for _, d := range all {
 		switch reason := model.DoubtReason(d.GetReason()); {
-		case d.GetPublished():
-			published = append(published, d.GetJob())
 		case reason == model.DoubtGuessedReading: // a table may stay private for good
 		case d.GetUnlabelled() || !homePublishes:
 			if rationale.InDoubt([]*karasuv1.Doubt{d}, nil, true) {
@@ -31,9 +29,5 @@ func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 	const review = "karasu jobs confirm --job NAME lets right runs decide the job's size; to publish them, review them with: karasu share approve"
 	if len(held) > 0 {
 		c.warn("doubts", review, "jobs with doubtful runs are held: %s", some(slices.Compact(held)))
-	}
-	if len(published) > 0 {
-		c.warn("doubts", review+"; withdraw a wrong one with: karasu share retract --job NAME",
-			"jobs with doubtful runs have records that remain published: %s", some(slices.Compact(published)))
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
-// A doubt holds only what peers do not have yet. The workload's records stay, and go on following the policy
-// and deletions, but are based only on runs without a stated doubt on the sizes that they already show.
+// Peers get no record whose runs are in doubt. But a doubt that only later runs have raised, as on a new size, must
+// not withdraw a sound curve. Such a workload's records stay, and go on following the policy and deletions.
 
 // publishedCurve is what this node has published of a workload. It is zero if that is nothing.
 type publishedCurve struct {
@@ -113,7 +113,7 @@ func (p publishedKinds) of(w model.Workload) share.Mode {
 	return share.Off
 }
 
-// keptRuns returns the runs of a workload with open findings that remain published, if any.
+// keptRuns returns the runs of a workload with open findings that remain published. Without any, its records are retracted.
 func (s *Service) keptRuns(ctx context.Context, open findings, published publishedCurves) ([]model.Run, error) {
 	w := open[0].workload
 	isUpheld := func(f finding) bool { return f.decision == private.Upheld }
@@ -125,6 +125,13 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 	if err != nil || len(runs) == 0 {
 		return nil, err
 	}
+	approvals, err := s.private.Approvals(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	// The records are based on the runs on the sizes that they show, apart from those whose source doubts them.
+	counted := len(runs)
 	kept := slices.DeleteFunc(share.GroupRuns(runs)[0].Runs, func(r model.Run) bool {
 		isDoubted := slices.ContainsFunc(open, func(f finding) bool {
 			statesIt := slices.Contains(r.Doubts, f.Source)
@@ -133,25 +140,45 @@ func (s *Service) keptRuns(ctx context.Context, open findings, published publish
 		})
 		return isDoubted || !slices.Contains(curve.sizes, r.Configuration.ScaleOut)
 	})
-	hadAgreed := false
-	if slices.ContainsFunc(open, func(f finding) bool { return f.Kind == doubt.Inverted }) && curve.points != nil {
-		kept, hadAgreed = s.onPublishedMachines(kept, curve.points)
+	if curve.points != nil {
+		kept = s.onPublishedMachines(kept, curve.points)
 	}
-	wasSound := curve.points != nil && len(doubt.OfCurve(curve.points, s.labels.StyleOf(w.Topic())))+len(doubt.OfSlowdown(curve.points, nil)) == 0
-	isOfCurve := func(d doubt.Doubt) bool {
-		return !d.Source.Exists() && (d.Kind != doubt.Inverted || hadAgreed || open[0].replaced)
-	}
-	if (wasSound || open[0].replaced) && slices.ContainsFunc(s.check(ctx, kept).Doubts, isOfCurve) { // the runs on the published sizes have changed
+	// The rules of an inherited doubt cannot be applied again. If no run is left out, it is about these runs.
+	isInherited := func(f finding) bool { return f.inherited }
+	if len(kept) == counted && slices.ContainsFunc(open, isInherited) {
 		return nil, nil
 	}
-	return kept, nil
+
+	decisions := approvals.Decisions()
+	isOpen := func(d doubt.Doubt) bool {
+		return !finding{decision: decisions[d.ID(w)], replaced: open[0].replaced}.isDismissed()
+	}
+	for _, candidates := range [][]model.Run{kept, withoutLatestRepeat(kept)} {
+		if len(candidates) > 0 && !slices.ContainsFunc(s.check(ctx, candidates).Doubts, isOpen) {
+			return candidates, nil
+		}
+	}
+	return nil, nil
 }
 
-// onPublishedMachines returns the runs on the configurations of a published summary, since another model of GPU needs
-// no other scale-out. hadAgreed is true if that summary ranks the models as their specifications do.
-func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point) (kept []model.Run, hadAgreed bool) {
-	publishedName, named := map[string]string{}, doubt.NamedGPUsOf(runs)
-	points := slices.Clone(published)
+// withoutLatestRepeat returns some runs without the latest, or nil unless that one repeats the size of an earlier one.
+func withoutLatestRepeat(runs []model.Run) []model.Run {
+	if len(runs) == 0 {
+		return nil
+	}
+	sorted := slices.SortedStableFunc(slices.Values(runs), func(a, b model.Run) int { return a.Start.Compare(b.Start) })
+	earlier, latest := sorted[:len(sorted)-1], sorted[len(sorted)-1]
+	isRepeated := func(r model.Run) bool { return r.Configuration == latest.Configuration && r.Start.Before(latest.Start) }
+	if !slices.ContainsFunc(earlier, isRepeated) {
+		return nil
+	}
+	return earlier
+}
+
+// onPublishedMachines returns the runs on the configurations of a published summary, since another machine type needs
+// no other scale-out.
+func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point) (kept []model.Run) {
+	publishedName := map[string]string{}
 	for _, r := range runs {
 		own := r.Configuration.MachineType
 		if _, isSeen := publishedName[own]; !isSeen {
@@ -162,12 +189,9 @@ func (s *Service) onPublishedMachines(runs []model.Run, published []model.Point)
 			}
 		}
 		size := model.Configuration{MachineType: publishedName[own], ScaleOut: r.Configuration.ScaleOut}
-		if at := slices.IndexFunc(points, func(p model.Point) bool { return p.Configuration == size }); at >= 0 {
-			listed, _, _ := s.publisher.Lookup(r.Workload.Infrastructure, own) // a record may omit the model
-			listed.GPUModel = named.ModelOf(own, listed)
-			points[at].Resources = listed
+		if slices.ContainsFunc(published, func(p model.Point) bool { return p.Configuration == size }) {
 			kept = append(kept, r)
 		}
 	}
-	return kept, doubt.AgreesWithSpecifications(points)
+	return kept
 }

@@ -61,17 +61,6 @@ func outlier(points []model.Point) (_ unequalPair, found bool) {
 	return unequalPair{}, false
 }
 
-// AgreesWithSpecifications reports whether no model is faster than a much stronger one. Unlike the absence of a
-// doubt, that leaves a margin for the rounding of a published record.
-func AgreesWithSpecifications(points []model.Point) bool {
-	for _, pair := range unequalPairs(points, minScoreRatio) {
-		if pair.upset() > 1 {
-			return false
-		}
-	}
-	return true
-}
-
 // unequalPair is two completed sizes with equally many GPUs, one of which should be faster.
 type unequalPair struct{ weaker, stronger model.Point }
 
