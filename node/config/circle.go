@@ -23,7 +23,7 @@ type CircleConfig struct {
 	// PSKFile holds a key without which nobody gets as far as a handshake. A relative
 	// path starts at the configuration's folder.
 	PSKFile string `toml:"psk_file"`
-	// Trust has the ids of organisations outside the circle whose records are used and forwarded.
+	// Trust has the ids of organisations outside the circle whose records are used, and forwarded by a hub.
 	Trust []string `toml:"trust"`
 }
 

@@ -32,7 +32,8 @@ type recordsImportCmd struct {
 
 // Help implements kong's interface for examples.
 func (recordsImportCmd) Help() string {
-	return `Validates the records as if a peer had sent them, and offers the accepted ones to your peers.
+	return `Validates the records as if a peer had sent them. Only a hub forwards them to its peers, but any
+daemon passes on the retractions.
 Importing a file again changes nothing, and an old file cannot undo a retraction. A circle accepts
 only its members and the organisations under circle.trust in config.toml. The exit code is 1 if a
 record is rejected for another reason than being superseded or expired.
