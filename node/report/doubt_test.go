@@ -18,7 +18,7 @@ func TestDoubtsAreWordedFromTheirValues(t *testing.T) {
 		{model.DoubtGuessedReading, false, "Importing the table again", ""},
 		{model.DoubtGuessedReading, true, "Importing the table again", "For j, " + doubt.AssumedCores + "."},
 		{model.DoubtOnlyMeasured, false, "private, because they were measured while", ""},
-		{model.DoubtAdoptedLabels, false, "held from publication", ""},
+		{model.DoubtAdoptedLabels, false, "private, because some were stored without labels", ""},
 		{model.DoubtMixedGPUs, false, "To keep the models apart", "To keep the models apart"},
 		{model.DoubtStated, false, "If they are right", "If they are right"},
 	} {

@@ -49,19 +49,18 @@ func TestTwoHomesShareAStudyInSevenCommands(t *testing.T) {
 	t.Parallel()
 	study := threadedStudy(t, "pack", "--algorithm", "xz")
 	acme, globex := newHome(t, "acme"), newHome(t, "globex")
-	onLoopback := []string{"--local", "--listen", "/ip4/127.0.0.1/tcp/0"}
-	globex.must(append([]string{"init", "--org", "globex"}, onLoopback...)...) // join would create the home, but not confine it to loopback
+	address := "/ip4/" + strings.Replace(freeAddress(t), ":", "/tcp/", 1)
+	globex.must("init", "--org", "globex", "--local", "--listen", "/ip4/127.0.0.1/tcp/0") // join would create the home, but not confine it to loopback
 
-	acme.must(append([]string{"init", "--org", "acme"}, onLoopback...)...)
+	acme.must("init", "--org", "acme", "--local", "--listen", address)
 	acme.start()
 	first := acme.answers("y", study...)
-	address := regexp.MustCompile(`/ip4/127.0.0.1/tcp/\d+`).FindString(acme.must("status", "--address"))
 	invitation := regexp.MustCompile(`karasu1_\S+`).FindString(acme.must("invite", "globex", "--circle", "research", "--address", address))
 	globex.must("join", invitation, "--yes")
 	globex.start()
 	second := globex.answers("y", study...)
 
-	asksAfterPreview := regexp.MustCompile(`(?s)Result: \d+ cores.*karasu.local/openmp/xz.*run_summary.*Publish this\? \[y/N\].*Approved 1 job`)
+	asksAfterPreview := regexp.MustCompile(`(?s)Result: \d+ cores.*run_summary.*karasu.local/openmp/xz.*Publish this\? \[y/N\].*Approved 1 job`)
 	if !asksAfterPreview.MatchString(first) || !asksAfterPreview.MatchString(second) {
 		t.Fatalf("want a result, a preview and a question in:\n%s\n%s", first, second)
 	}
