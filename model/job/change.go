@@ -100,6 +100,26 @@ func (f *fit) jumpsAt(samples []sample, i int, residual float64) bool {
 	return false
 }
 
+// correctsOneRun reports whether a jump at sample i only contradicts the single earlier run on its configuration, such
+// as one on a heavy day. The next run on another known configuration shows that, if the job is as fast there as before.
+func (f *fit) correctsOneRun(samples []sample, i int, residual float64) bool {
+	first := samples[i].first
+	isOnSame := func(s sample) bool { return s.first == first }
+	if slices.ContainsFunc(samples[first+1:i], isOnSame) {
+		return false
+	}
+	isShifted := func(j int) bool { return f.residual(&samples[j])/residual > 0.5 }
+	latest := i
+	for j := i + 1; j < len(samples); j++ {
+		if isOnSame(samples[j]) {
+			latest = j
+		} else if samples[j].first < i {
+			return isShifted(latest) && !isShifted(j)
+		}
+	}
+	return false
+}
+
 // smooth returns the level at each sample, up to a constant, given the final weights.
 func (f *fit) smooth(samples []sample) []float64 {
 	residuals, levels := make([]float64, len(samples)), make([]float64, len(samples))

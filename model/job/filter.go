@@ -101,8 +101,11 @@ func filter(samples []sample, features int, p parameters) *fit {
 		}
 		// excess is the additional variance that makes the run no outlier.
 		excess, outlier := max(square(residual/outlierBound)-variance, 0), 0.0
-		switch {
-		case s.changed || f.jumpsAt(samples, i, residual):
+		switch jumps := !s.changed && f.jumpsAt(samples, i, residual); {
+		case jumps && s.own.value > 0 && f.correctsOneRun(samples, i, residual):
+			f.covariance[s.own.index*(features+1)] += levelVariance
+			excess = 0
+		case s.changed || jumps:
 			f.jumps = append(f.jumps, i)
 			f.covariance[levelIndex] += levelVariance
 			excess = 0

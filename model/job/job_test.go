@@ -173,3 +173,30 @@ func TestACliffInTheInputIsNeitherNoiseNorAChange(t *testing.T) {
 		near(t, fmt.Sprint(r.Configuration, " at ", r.Workload.InputBytes), d.Median(), r.RuntimeSeconds, 0.03)
 	}
 }
+
+// The only run on three nodes had three times the usual work. Later runs there are faster, but 16 nodes are as before.
+func TestOneHeavyRunOnASizeIsNoChangeWhenOtherSizesAreAsBefore(t *testing.T) {
+	nodes := []int{16, 8, 16, 4, 16, 3, 16, 4, 4, 4, 3, 3, 3, 3, 3, 3, 16, 3, 3}
+	for name, isChange := range map[string]bool{"a heavy day": false, "a faster job": true} {
+		runs := daily(len(nodes)).Runs("orders", 1)
+		for i := range runs {
+			r := &runs[i]
+			r.Workload.InputBytes, r.Configuration.ScaleOut = 0, nodes[i]
+			r.RuntimeSeconds = (120 + 3600/float64(nodes[i])) * (1 + 0.03*math.Sin(float64(i)))
+			if isChange && i < 10 || !isChange && i == 5 {
+				r.RuntimeSeconds *= 3
+			}
+		}
+		m := job.Fit(runs, job.Options{})
+		if changes := m.Changes(); (len(changes) > 0) != isChange {
+			t.Errorf("%s: changes = %v", name, changes)
+		}
+		for size, want := range map[int]float64{3: 1320, 4: 1020, 16: 345} {
+			d, err := m.Predict(model.Configuration{MachineType: m.Current().MachineType, ScaleOut: size}, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			near(t, fmt.Sprintf("%s, %d nodes", name, size), d.Median(), want, 0.1)
+		}
+	}
+}
