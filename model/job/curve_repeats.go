@@ -127,13 +127,13 @@ func removeDrift(runs []*measurement, stretches []stretch) {
 	}
 }
 
-// canShowDrift reports whether some stretch reaches over enough runs to speak for all. The few repeats in each cell of a
+// canShowDrift reports whether some stretch reaches over enough runs and time to speak for all. The repeats in each cell of a
 // benchmark may have a trend of their own, such as a cache that warms up, which begins again in the next cell.
 func canShowDrift(runs []*measurement, stretches []stretch) bool {
-	const maxExtrapolation = 20
+	const maxExtrapolation, minSpan = 20, 24 * time.Hour
 	return slices.ContainsFunc(stretches, func(s stretch) bool {
 		reach := s.last().index - s[0].index + 1
-		return reach > briefStay && reach*maxExtrapolation >= len(runs)
+		return reach > briefStay && reach*maxExtrapolation >= len(runs) && s.last().Start.Sub(s[0].Start) >= minSpan
 	})
 }
 

@@ -313,9 +313,9 @@ func TestEachSizeIsPublishedOrNamedAsLeftOut(t *testing.T) {
 // Each size's repeats get a little faster, as they do while a cache warms up. That is no drift of the job.
 func TestATrendWithinABenchmarksRepeatsIsNotExtrapolated(t *testing.T) {
 	for i := range 20 {
-		j := newCliffJob(i, 0.002)
+		j, repeats := newCliffJob(i, 0.002), 5+i%6
 		for _, nodes := range j.benchmark {
-			for repeat := range 5 {
+			for repeat := range repeats {
 				j.factor = 1.04 - 0.02*float64(repeat)
 				j.runAfter(time.Hour, nodes)
 			}
