@@ -31,16 +31,25 @@ func OfSlowdown(points []model.Point, runs []model.Run) []Doubt {
 	return found[:1]
 }
 
-// ofSlowdownAcrossTypes doubts a size that is repeatedly far slower than one of another machine type, although it has at
-// least as many cores and as much memory. GPUs have their own check.
+// ofSlowdownAcrossTypes doubts a size that is far faster than clusters of other machine types with at least as many cores and as
+// much memory. One slow run may have hung, so it must have been repeated, or half of those clusters must be as slow.
+// GPUs have their own check.
 func ofSlowdownAcrossTypes(points []model.Point, seen observed) []Doubt {
-	for _, slow := range points {
-		for _, fast := range points {
-			slowdown := math.Exp(slow.LogRuntime - fast.LogRuntime)
-			isOtherType := slow.Configuration.MachineType != fast.Configuration.MachineType
-			isRepeatedlySlower := slow.OK > 1 && fast.OK > 0 && slowdown >= minSlowdownAcrossTypes
-			if isOtherType && isRepeatedlySlower && hasAtLeast(slow, fast) && !seen.keepsUp(slow.Configuration, fast.Configuration) {
-				return []Doubt{slowdownOf(slow, fast, slowdown)}
+	for _, fast := range points {
+		slowdown := func(p model.Point) float64 { return math.Exp(p.LogRuntime - fast.LogRuntime) }
+		var noSmaller, slow []model.Point
+		for _, p := range points {
+			if p.OK == 0 || fast.OK == 0 || p.Configuration.MachineType == fast.Configuration.MachineType || !hasAtLeast(p, fast) {
+				continue
+			}
+			noSmaller = append(noSmaller, p)
+			if slowdown(p) >= minSlowdownAcrossTypes && !seen.keepsUp(p.Configuration, fast.Configuration) {
+				slow = append(slow, p)
+			}
+		}
+		for _, p := range slow {
+			if p.OK > 1 || 2*len(slow) >= len(noSmaller) {
+				return []Doubt{slowdownOf(p, fast, slowdown(p))}
 			}
 		}
 	}
