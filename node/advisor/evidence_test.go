@@ -183,3 +183,15 @@ func TestEitherOfTwoContradictingRunsCanBeDeleted(t *testing.T) {
 		}
 	}
 }
+
+// Without the slow trial, nothing would contradict the runs that have crashed.
+func TestASlowTrialIsNotOfferedForDeletion(t *testing.T) {
+	runs := (&table{job: "new", inputBytes: 60e9}).ok("1xm5.xlarge", 2, 2.1).ok("8xm5.xlarge", 435).runs
+	for i := range runs {
+		runs[i].Trial = true
+	}
+	notes := strings.Join(world{runs: runs}.open(t).recommend(t, newJob("kmeans", 60e9, 0)).GetNotes(), "\n")
+	if !strings.Contains(notes, "implausibly long") || strings.Contains(notes, "runs delete") {
+		t.Errorf("the notes are:\n%s", notes)
+	}
+}

@@ -24,8 +24,11 @@ const (
 func (j *Job) Doubts() (clauses []string) {
 	doubted := history.Chronological(history.With(j.History.Runs, history.OddInput, history.TooFast, history.TooSlow))
 	for _, r := range calc.Last(doubted, namedDoubts) {
-		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored; repeat it to confirm it, or %s",
-			r.Name(), r.Configuration, describeDoubt(r), deletion(r))
+		clause := fmt.Sprintf("%s on %s %s beside the job's other runs, so it is ignored; repeat it to confirm it", r.Name(), r.Configuration, describeDoubt(r))
+		// A slow trial may be the only one that did the job's work. Without it, nothing would contradict the crashed ones.
+		if isSlowTrial := r.Trial && r.Verdict == history.TooSlow; !isSlowTrial {
+			clause += ", or " + deletion(r)
+		}
 		if others := history.Completed(j.History.Runs); len(others) == 1 {
 			clause += fmt.Sprintf("; if the run of %s on %s is wrong instead, %s", finding.Seconds(others[0].RuntimeSeconds), others[0].Configuration, deletion(others[0]))
 		}
