@@ -64,7 +64,7 @@ func longerLimitOfRuns(a *cmdutil.App, runs []*karasuv1.Run, next, present *kara
 	// The site's maximum is unknown, and the job's limit may be just that, so it is raised only if it may not suffice.
 	limit := handover.Limit{Seconds: limitInProduction(runs, present.GetConfiguration()), RaisesOnlyIfNeeded: true}
 	if limit.Seconds == 0 || present.GetRuntimeSeconds() == 0 {
-		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu has not seen its limit",
+		a.Note("warning: the job may take %s on %s; check that its --time allows for that, because Karasu does not know its limit in production",
 			report.Seconds(next.GetRuntimeHighSeconds()), report.Configuration(next.GetConfiguration()))
 		return 0
 	}
