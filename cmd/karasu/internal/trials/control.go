@@ -79,7 +79,9 @@ func (r *Runner) isLevelBelow(size model.Configuration) bool {
 			continue
 		}
 		c := configuration(run.GetConfiguration())
-		if c.MachineType != size.MachineType || c.ScaleOut >= size.ScaleOut {
+		// Peers lead a search straight to several good machine types, whose runtimes are alike.
+		isComparable := c.MachineType == size.MachineType || r.state.GetPeers() == ""
+		if !isComparable || c.ScaleOut >= size.ScaleOut {
 			return false
 		}
 		fastest, slowest = min(fastest, run.GetRuntimeSeconds()), max(slowest, run.GetRuntimeSeconds())
