@@ -218,6 +218,7 @@ func TestLifeOfAPublicCircle(t *testing.T) {
 	hub.start()
 	var invitation struct{ Token string }
 	hub.query(&invitation, "invite", "acme", "--circle", "demo", "--address", hubIP+":4747")
+	member.must("init", "--org", "acme", "--listen", "/ip4/0.0.0.0/tcp/4747")
 	member.must("join", invitation.Token, "--yes")
 	member.start()
 	member.eventually("the hub has tested the member's address", func() bool { return strings.Contains(member.log.String(), "msg=reachability") })
