@@ -25,12 +25,12 @@ func errNoPort(cause error) error {
 
 // checkDefaultPort fails if a hub could not start on the default port.
 func checkDefaultPort() error {
-	const address = ":4747"
-	tcp, err := net.Listen("tcp4", address) //nolint:noctx // it resolves no name
+	const port = 4747
+	tcp, err := net.ListenTCP("tcp4", &net.TCPAddr{Port: port})
 	if err != nil {
 		return errNoPort(err)
 	}
-	udp, err := net.ListenPacket("udp4", address) //nolint:noctx // it resolves no name
+	udp, err := net.ListenUDP("udp4", &net.UDPAddr{Port: port})
 	if err != nil {
 		return errors.Join(errNoPort(err), tcp.Close())
 	}
