@@ -184,7 +184,7 @@ func TestSingleSlowRunsOnOtherTypesCountIfTheyAreNoFewerThanTheRest(t *testing.T
 	for _, c := range []struct {
 		onLarger   []float64
 		isDoubtful bool
-	}{{[]float64{1500}, true}, {[]float64{1500, 430}, true}, {[]float64{1500, 60, 40}, false}, {[]float64{430, 300}, false}} {
+	}{{[]float64{1500}, true}, {[]float64{430, 230}, true}, {[]float64{1500, 60, 40}, false}, {[]float64{280, 150}, false}} {
 		points := append(doubling(50), larger(doubling(c.onLarger...))...)
 		if got := OfSlowdown(points, nil); (len(got) > 0) != c.isDoubtful {
 			t.Errorf("%v: got %v", c.onLarger, got)

@@ -11,8 +11,8 @@ import (
 // minSlowdown is how many times as long as a smaller size a larger one must take. Communication rarely costs that much.
 const minSlowdown = 3
 
-// minSlowdownAcrossTypes also allows for slower processors and disks.
-const minSlowdownAcrossTypes = 10
+// minSlowdownAcrossTypes also allows for slower processors and disks. Sound curves of the public tables reach seven.
+const minSlowdownAcrossTypes = 8
 
 // OfSlowdown doubts a curve on which a size is several times as slow as a smaller one, as it is if the job crashes on
 // that one without an exit code. A quarter of the machine types suffices, since the others may have enough memory

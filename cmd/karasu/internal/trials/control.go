@@ -72,6 +72,8 @@ func (r *Runner) awaitsWitness() bool {
 // too few sizes for the doubt of a flat curve: one early crash makes a job seem too cheap for a second trial.
 func (r *Runner) isLevelBelow(size model.Configuration) bool {
 	const noise = 1.05
+	// Only a baseline is known to work. And peers lead a search straight to several good machine types, whose runtimes are alike.
+	comparesTypes := r.Baseline != nil && r.state.GetPeers() == ""
 	fastest, slowest := math.Inf(1), 0.0
 	for _, step := range r.state.GetSteps() {
 		run := step.GetRun()
@@ -79,9 +81,7 @@ func (r *Runner) isLevelBelow(size model.Configuration) bool {
 			continue
 		}
 		c := configuration(run.GetConfiguration())
-		// Peers lead a search straight to several good machine types, whose runtimes are alike.
-		isComparable := c.MachineType == size.MachineType || r.state.GetPeers() == ""
-		if !isComparable || c.ScaleOut >= size.ScaleOut {
+		if c.MachineType != size.MachineType && !comparesTypes || c.ScaleOut >= size.ScaleOut {
 			return false
 		}
 		fastest, slowest = min(fastest, run.GetRuntimeSeconds()), max(slowest, run.GetRuntimeSeconds())
