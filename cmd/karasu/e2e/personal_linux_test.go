@@ -236,4 +236,7 @@ func TestPersonalJoin(t *testing.T) {
 	hub.eventually("the member's summary arrives", func() bool {
 		return strings.Contains(hub.must("records", "list", "--kind", "run_summary"), "globex")
 	})
+
+	hub.query(&invitation, "invite", "initech", "--address", "127.0.0.1:4747")
+	host.person("without-a-home").types("join --yes "+invitation.Token, "", 0, "Joined circle demo. Next: karasu daemon")
 }

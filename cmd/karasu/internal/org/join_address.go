@@ -5,7 +5,6 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/community"
-	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 )
@@ -17,7 +16,7 @@ func (c JoinCmd) hasNewAddress(settings config.Config) bool {
 }
 
 // replaceAddresses stores the new addresses of the home's hubs. It asks nothing, because the same keys receive the same records.
-func (c JoinCmd) replaceAddresses(a *cmdutil.App, conn *client.Conn, home config.Home, settings config.Config) error {
+func (c JoinCmd) replaceAddresses(a *cmdutil.App, home config.Home, settings config.Config) error {
 	psk, err := home.PSK(settings.Circle.PSKFile)
 	if err != nil {
 		return err
@@ -33,7 +32,7 @@ func (c JoinCmd) replaceAddresses(a *cmdutil.App, conn *client.Conn, home config
 		if err := home.ReplaceAddresses(settings, c.Token); err != nil {
 			return err
 		}
-		if applied, err = c.apply(a, conn); err != nil {
+		if applied, err = c.apply(a); err != nil {
 			return fmt.Errorf("the new address is saved, but the daemon needs a restart: %w", err)
 		}
 		text = "Updated the address. This home now connects to " + report.Listed(c.Token) + "."
