@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api/departure"
 	"github.com/karasu-project/karasu/node/api/members"
+	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/api/transfer"
 	"github.com/karasu-project/karasu/node/production/tuning"
 )
@@ -23,6 +24,9 @@ func (a *App) ReviewSoon() { a.sharing.RefreshSoon() }
 
 // Departures returns what the API serves as DepartureService.
 func (a *App) Departures() *departure.Service { return a.departures }
+
+// Sharing returns what the API serves as ApprovalService.
+func (a *App) Sharing() *sharing.Service { return a.sharing }
 
 func (a *App) Tuning() *tuning.Service { return a.tuning }
 

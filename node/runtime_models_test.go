@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	rpc "connectrpc.com/connect"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"google.golang.org/protobuf/proto"
 
@@ -157,6 +158,10 @@ func TestPredictionsFromPeersAlone(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+	// PageRank gains under 15% from any size on its smaller inputs, so that curve is held as flat.
+	if _, err := acme.Sharing().ApproveJobs(t.Context(), rpc.NewRequest(&karasuv1.ApproveJobsRequest{Jobs: []string{"nightly"}})); err != nil {
+		t.Fatal(err)
 	}
 	models := func(app *node.App) []*commons.Record {
 		all, err := app.Commons().All(shared)

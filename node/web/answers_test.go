@@ -114,7 +114,15 @@ func TestAJobsPageShowsTheAnswersOfAnalyzeAndRecommend(t *testing.T) {
 
 func TestOpeningAJobsPageAsksNoPeer(t *testing.T) {
 	d := newDaemon(t, "acme")
+	d.stop()
+	d.config.Network.Subscribe = []string{"*/*/other"}
+	d.start(t)
 	d.store(t, scalingJob("orders")[:2]) // too few runs to publish, which would subscribe
+	peer := newDaemon(t, "north")
+	peer.store(t, scalingJob("theirs"))
+	call(t, client.Service(peer.conn, karasuv1connect.NewPublicationServiceClient).PublishPending, &karasuv1.PublishPendingRequest{})
+	must(t, d.Network().Connect(t.Context(), fmt.Sprintf("%s/p2p/%s", peer.Network().Addrs()[0], peer.Network().ID())))
+	must(t, d.Sync(t.Context()))
 	isSubscribed := func() bool {
 		return slices.ContainsFunc(d.Network().PubSub().GetTopics(), func(topic string) bool { return strings.Contains(topic, "/sql") })
 	}

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/web"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 func TestNetworkPageTotalsWhatPeersChanged(t *testing.T) {
@@ -48,7 +50,8 @@ func TestAskingAboutAnUnpublishedTopicRaisesNoWarning(t *testing.T) {
 	if _, body := user.fetch(t, "network", ""); strings.Contains(body, warning) {
 		t.Errorf("a topic without records raised a warning:\n%s", body)
 	}
-	d.join(t, member{name: "north", topic: "aws-ec2/spark/kmeans", nodes: allNodes})
+	d.store(t, scalingJob("orders"))
+	call(t, client.Service(d.conn, karasuv1connect.NewPublicationServiceClient).PublishPending, &karasuv1.PublishPendingRequest{})
 	if _, body := user.fetch(t, "network", ""); !strings.Contains(body, "1 of 1 "+warning) {
 		t.Errorf("a topic with records and without peers raised no warning:\n%s", body)
 	}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,10 +40,12 @@ func TestManualInTerminal(t *testing.T) {
 		s := sessionOf(t, "README.md")
 		s.terminal = inTerminal
 		s.run(t)
-		_, joined, found := strings.Cut(strings.Join(s.outputs, "\f"), "Hubs of ")
-		joined, _, _ = strings.Cut(joined, "\f")
-		if lines := strings.Count(joined, "\n"); !found || lines > maxJoinLines {
-			t.Errorf("join prints %d lines, want 1 to %d:\n%s", lines, maxJoinLines, joined)
+		join := slices.IndexFunc(s.outputs, func(output string) bool { return strings.Contains(output, "Joined circle") })
+		if join < 0 {
+			t.Fatal("the README joins no circle")
+		}
+		if lines := strings.Count(s.outputs[join], "\n"); lines > maxJoinLines {
+			t.Errorf("join prints %d lines, want at most %d:\n%s", lines, maxJoinLines, s.outputs[join])
 		}
 	})
 	t.Run(tutorial, func(t *testing.T) {
