@@ -1053,7 +1053,7 @@ type StatusResponse struct {
 	LastExchange int64 `protobuf:"varint,22,opt,name=last_exchange,json=lastExchange,proto3" json:"last_exchange,omitempty"`
 	// The daemon was started on demand, and exits after so long without a request; 0 if it stays.
 	IdleExitSeconds float64 `protobuf:"fixed64,23,opt,name=idle_exit_seconds,json=idleExitSeconds,proto3" json:"idle_exit_seconds,omitempty"`
-	// Another process has the default port, so the daemon listens on a free one until it stops.
+	// Another process has the default port, so the daemon runs without it until it stops.
 	DefaultPortTaken bool `protobuf:"varint,24,opt,name=default_port_taken,json=defaultPortTaken,proto3" json:"default_port_taken,omitempty"`
 	// What the daemon has joined: community names, the ids of configured peers, and "circle:NAME".
 	Networks []string `protobuf:"bytes,25,rep,name=networks,proto3" json:"networks,omitempty"`
