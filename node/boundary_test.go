@@ -43,7 +43,9 @@ func (r *participant) carries(author *participant) bool {
 	return slices.Contains(author.hubs, r) || slices.Contains(r.files, author)
 }
 
-func (r *participant) has(author *participant) bool { return usableOf(r.App, author.Network().ID()) > 0 }
+func (r *participant) has(author *participant) bool {
+	return usableOf(r.App, author.Network().ID()) > 0
+}
 
 // reveals reports whether a home has named a label in a session, in a subscription, or to a visitor.
 func (r *participant) reveals(label, overview string) bool {
