@@ -1,13 +1,14 @@
 package advisor_test
 
 import (
+	"cmp"
 	"encoding/csv"
+	"flag"
 	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,8 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
+
+var otherCurves = flag.String("curves", "", "a table with the columns of third/owners.csv, to use in its place")
 
 // realCurve is a public study on CPUs that starts on one node, and has at least three sizes.
 type realCurve struct {
@@ -49,7 +52,7 @@ func (c realCurve) isShownAs(m *karasuv1.MeasuredCurve) bool {
 
 func realCurves(t *testing.T) (curves []realCurve) {
 	t.Helper()
-	text := succeeded(os.ReadFile(filepath.Join(modeltest.Data(t, "studies"), "curves.csv")))
+	text := succeeded(os.ReadFile(cmp.Or(*otherCurves, modeltest.Data(t, "third/owners.csv"))))
 	rows := succeeded(csv.NewReader(strings.NewReader(string(text))).ReadAll())
 	byKey := map[string]realCurve{}
 	for _, row := range rows[1:] {
@@ -129,8 +132,9 @@ func TestASinglePartnersSimilarCurvesAreShownWithTheirTrueFigures(t *testing.T) 
 			}
 		}
 	}
-	if want := 111 + 114; withSimilar != want { // of GROMACS, and of the other programs
-		t.Errorf("%d questions have a similar curve, want %d", withSimilar, want)
+	t.Logf("%d questions have a similar curve", withSimilar)
+	if withSimilar < 20 {
+		t.Error("those are too few to test the choice")
 	}
 }
 
