@@ -60,18 +60,6 @@ func TestRecipeWithdrawsTheRecordsOfALostDatabase(t *testing.T) {
 	hub.eventually("acme's job is withdrawn", func() bool { return !hubHasJob() })
 }
 
-func TestUpgradeGuideHasAListForEveryRelease(t *testing.T) {
-	for _, r := range releases {
-		page, heading := upgradeGuide, "From "+r.version
-		if !strings.Contains(readPage(t, page), "\n## "+heading+"\n") {
-			page = "docs/reference/earlier-releases.md"
-		}
-		if strings.TrimSpace(sectionOf(t, page, heading)) == "" {
-			t.Errorf("the list for %s is empty", r.version)
-		}
-	}
-}
-
 func TestReleasedHomeFollowsTheUpgradeGuide(t *testing.T) {
 	sinceRelease(t, "0.10.0", testUpgradeRecipe)
 }

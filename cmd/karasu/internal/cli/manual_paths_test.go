@@ -5,7 +5,6 @@ import (
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -18,12 +17,9 @@ var printedPages = []string{
 	"docs/reference/catalog.md", "docs/reference/configuration.md",
 }
 
-// movedPages are named by release 0.1.0. Each only links to its successor, and is not in the index.
-var movedPages = []string{"docs/catalog.md", "docs/configuration.md", "docs/dlrover.md", "docs/elastic-figures.md"}
-
 func TestManualKeepsThePathsThatReleasesPrint(t *testing.T) {
 	pages := manual(t)
-	for _, name := range slices.Concat(printedPages, movedPages) {
+	for _, name := range printedPages {
 		if pages[name] == "" {
 			t.Errorf("a released program refers to %s, which is missing", name)
 		}

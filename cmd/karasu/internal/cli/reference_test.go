@@ -159,7 +159,7 @@ func TestManualLinks(t *testing.T) {
 		}
 	}
 	for name := range pages {
-		if strings.HasPrefix(name, "docs/") && !indexed[name] && !slices.Contains(movedPages, name) {
+		if strings.HasPrefix(name, "docs/") && !indexed[name] {
 			t.Errorf("docs/README.md does not list %s", name)
 		}
 	}
