@@ -234,7 +234,7 @@ fuzz:
 bench:
 	go test -run '^$$' -bench . -benchmem ./...
 
-# The figures of the README and of the first table of docs/benchmarks/footprint.md, into bin/figures. Needs make data.
+# The figures of the README and of docs/benchmarks/footprint.md, into bin/figures. Needs make data.
 # FIGURES='search cold' selects some of the parts that the script lists.
 .PHONY: figures
 figures: build
