@@ -285,7 +285,7 @@ func TestLostRunsAreNotRetracted(t *testing.T) {
 		}
 		// The lost database may have had a retraction of this job.
 		if resumed, err := app.Publication().Resume(t.Context(), false); err != nil || !resumed.GetWasHeld() {
-			t.Fatalf("sharing was not on hold: %v", err)
+			t.Fatalf("sharing was not paused: %v", err)
 		}
 		eventually(t, "new runs are shared beside the old", func() bool { return own(app) == 4 })
 	})

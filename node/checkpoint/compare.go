@@ -83,7 +83,7 @@ func (a *Advisor) Compare(ctx context.Context, req *karasuv1.CompareCheckpointsR
 	out.Notes = append(out.Notes, "each run's stage graph is assumed to be known at its start; sizes and times are predicted")
 	out.Notes = append(out.Notes, restartPolicyNotes(g, runs)...)
 	if n := ix.failuresSince(runs[len(runs)-1].entry); n > 0 && g.restarts() {
-		out.Notes = append(out.Notes, fmt.Sprintf("the job has had %s since the last of these runs; checkpoint advise allows for that, so its verdict can differ",
+		out.Notes = append(out.Notes, fmt.Sprintf("the job has had %s since the last of these runs; checkpoint advise allows for that, so its advice can differ",
 			english.Plural(n, "failure", "")))
 	}
 	return out, nil

@@ -175,7 +175,7 @@ func TestChart(t *testing.T) {
 		t.Errorf("restored %+v from %+v", after, before)
 	}
 	p.eventually("the founder is connected", func() bool { return p.status().Peers == 1 })
-	p.doctor(0, "warning +sharing +on hold")
+	p.doctor(0, "warning +sharing +paused")
 	p.expect("metrics", "/metrics", http.StatusOK, "\nkarasu_sharing_held 1")
 	t.Log(p.must("share", "resume", "--yes"))
 

@@ -54,7 +54,7 @@ func TestRecipeWithdrawsTheRecordsOfALostDatabase(t *testing.T) {
 	acme.start()
 	acme.eventually("a peer is connected", func() bool { return acme.status().Peers > 0 })
 	if !hubHasJob() {
-		t.Error("the records were withdrawn while sharing was on hold")
+		t.Error("the records were withdrawn while sharing was paused")
 	}
 	acme.follow(recipe)
 	hub.eventually("acme's job is withdrawn", func() bool { return !hubHasJob() })

@@ -41,7 +41,7 @@ const (
 )
 
 var (
-	errHeld        = errors.New("no retraction is sent while sharing is on hold; end the hold with karasu share resume")
+	errHeld        = errors.New("no retraction is sent while sharing is paused; resume it with karasu share resume")
 	errUnconfirmed = errors.New("no hub has confirmed the retractions, so the home publishes as before; check karasu doctor")
 	errNotJoined   = errors.New("the running daemon has not joined that network; restart it if config.toml has changed")
 	errUnapplied   = errors.New("the daemon has yet to apply an earlier departure; repeat the command after its restart")

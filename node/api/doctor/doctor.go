@@ -95,7 +95,7 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 		c.warn("settings", "restart the daemon", "config.toml has changed since the daemon started")
 	}
 	if d.Held {
-		c.warn("sharing", "review and end the hold with: karasu share resume", "on hold after a restore or a lost history; no records are sent")
+		c.warn("sharing", "review and resume it with: karasu share resume", "paused after a restore or a lost history; no records are sent")
 	}
 	if len(d.HeldByUpgrade) > 0 {
 		c.warn("upgrade", "review them with: karasu share approve", "changed what these jobs would publish, so they are withheld: %s", some(d.HeldByUpgrade))

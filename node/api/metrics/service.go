@@ -35,7 +35,7 @@ func (r serviceReader) Collect(out chan<- prometheus.Metric) {
 		failing += one[w.GetProblem() != ""]
 		unreadable += float64(w.GetUnreadable())
 	}
-	gauge("sharing_held", "1 while sharing is on hold after a restore or a lost history.", one[s.SharingHeld], nil)
+	gauge("sharing_held", "1 while sharing is paused after a restore or a lost history.", one[s.SharingHeld], nil)
 	gauge("watches_failing", "Watched folders and buckets that cannot be listed.", failing, nil)
 	gauge("watch_unreadable_files", "Watched files that cannot be read or stored.", unreadable, nil)
 	for id, at := range s.Expiries {

@@ -77,7 +77,7 @@ func (s *Service) Resume(ctx context.Context, dryRun bool) (*karasuv1.ResumeShar
 		err = os.RemoveAll(s.hold.file)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("sharing is still on hold: %w", err)
+		return nil, fmt.Errorf("sharing is still paused: %w", err)
 	}
 	s.hold.active.Store(false)
 	return out, nil

@@ -31,7 +31,7 @@ var (
 	// ErrNotAdmin says that this daemon may not change the list.
 	ErrNotAdmin = errors.New("this daemon cannot change the members")
 	// ErrHeld rejects a change that would widen access after a restore.
-	ErrHeld = errors.New("sharing is on hold after a restore or a lost history; review and end the hold with: karasu share resume")
+	ErrHeld = errors.New("sharing is paused after a restore or a lost history; review and resume it with: karasu share resume")
 	// ErrChange is wrapped by complaints about a change of the list.
 	ErrChange = errors.New("membership list")
 )

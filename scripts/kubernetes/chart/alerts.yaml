@@ -57,7 +57,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Sharing is on hold after a restore or a lost history. See karasu share resume."
+          summary: "Sharing is paused after a restore or a lost history. See karasu share resume."
       - alert: KarasuPeersUnreachable
         expr: karasu_bootstrap_peers_unreachable > 0 and karasu_peers_connected == 0
         for: 1h

@@ -80,8 +80,8 @@ func (c RestoreCmd) Run(a *cmdutil.App) (err error) {
 		}
 		dir = h.ConfigDir
 		done, err = h.Restore(a.Ctx, in)
-		warnings = append(h.RestoreWarnings(), "sharing is on hold, because the backup lacks later removals, retractions and revoked approvals; "+
-			"once the daemon has reconnected, review and end the hold with: karasu share resume")
+		warnings = append(h.RestoreWarnings(), "sharing is paused, because the backup lacks later removals, retractions and revoked approvals; "+
+			"once the daemon has reconnected, review and resume it with: karasu share resume")
 	}
 	if errors.Is(err, backup.ErrDamaged) {
 		return fmt.Errorf("%s: %w; nothing was written", c.File, err)

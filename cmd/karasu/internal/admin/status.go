@@ -119,7 +119,7 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "retracted     %s again, because a peer returned a forgotten retraction; see karasu doctor\n", report.Clean(report.Listed(again)))
 		}
 		if s.GetSharingHeld() {
-			fmt.Fprintln(w, "sharing       on hold after a restore or a lost history; see karasu share resume")
+			fmt.Fprintln(w, "sharing       paused after a restore or a lost history; see karasu share resume")
 		}
 		if s.GetAcceleratorsUndecided() {
 			fmt.Fprintf(w, "question      %s\n%-12s  %s\n", report.AcceleratorsQuestion, "", report.AcceleratorsAnswer)

@@ -20,7 +20,7 @@ type benchBillCmd struct {
 	Methods       []string `help:"The papers' search methods to compare with; none for no such method." default:"cherrypick,karasu" placeholder:"NAMES"`
 	DefaultOnly   bool     `help:"Measure only the default search, which is several times faster."`
 	MembersSearch bool     `help:"Let the members publish the trials of searches instead of random walks."`
-	Parts         bool     `help:"Also split the default search's bill into its causes."`
+	Parts         bool     `help:"Also split the default search's total cost into its causes."`
 	Against       string   `help:"Compare each search with the same one in an earlier result of --json, made with the same table and seed." placeholder:"FILE" type:"path"`
 	cmdutil.JSONFlag
 }
@@ -41,9 +41,9 @@ Examples:
 const billLegend = `
 SPENT   cost of the trials, in runs on the best size
 LATE    share of the production runs that fail or miss the target, in percent
-BILL N  cost of the trials and N production runs, in percent above N runs on the best size; a late run is
+TOTAL N cost of the trials and N production runs, in percent above N runs on the best size; a late run is
         charged one more run, and ± is one standard error over the communities
-ALONE   BILL 100 without peers' jobs, and JOINED with them; WORST is that of the most expensive job
+ALONE   TOTAL 100 without peers' jobs, and JOINED with them; WORST is that of the most expensive job
 `
 
 // Run measures and prints the table.
@@ -118,7 +118,7 @@ func (c benchBillCmd) earlierDraws() ([]consortium.BillDraw, error) {
 }
 
 func printBills(w *bytes.Buffer, rows []consortium.BillRow) {
-	t := report.NewTable("TARGET", "POLICY", ">TRIALS", ">SPENT", ">LATE", ">BILL 10", ">BILL 100", ">BILL 1000", ">ALONE", ">WORST", ">JOINED", ">WORST")
+	t := report.NewTable("TARGET", "POLICY", ">TRIALS", ">SPENT", ">LATE", ">TOTAL 10", ">TOTAL 100", ">TOTAL 1000", ">ALONE", ">WORST", ">JOINED", ">WORST")
 	for _, r := range rows {
 		alone, worstAlone := billShare(r.Alone)
 		joined, worstJoined := billShare(r.Joined)

@@ -9,8 +9,8 @@ import (
 )
 
 const sizesLegend = `
-FROM ALONE  BILL 100 minus that of the same search without peers; here, ± is one standard error over the programs
-HELD        runs on untried sizes that lie within the search's 80% intervals after one completed trial, in percent
+FROM ALONE  TOTAL 100 minus that of the same search without peers; here, ± is one standard error over the programs
+COVERAGE    runs on untried sizes that lie within the search's 80% intervals after one completed trial, in percent
 `
 
 const partsLegend = `
@@ -19,7 +19,7 @@ WRONG SIZE   what it overpays because the search named another size than that on
 `
 
 func printSizes(w *bytes.Buffer, rows []consortium.SizeRow) {
-	t := report.NewTable("TARGET", ">PEERS' JOBS", ">SEARCHES", ">TRIALS", ">BILL 100", ">MEDIAN", ">FROM ALONE", ">HELD")
+	t := report.NewTable("TARGET", ">PEERS' JOBS", ">SEARCHES", ">TRIALS", ">TOTAL 100", ">MEDIAN", ">FROM ALONE", ">COVERAGE")
 	for _, r := range rows {
 		_, fromAlone := changeCells(r.FromAlone)
 		held := report.Unknown
@@ -35,7 +35,7 @@ func printSizes(w *bytes.Buffer, rows []consortium.SizeRow) {
 }
 
 func printChanges(w *bytes.Buffer, rows []consortium.SizeRow) {
-	t := report.NewTable("TARGET", ">PEERS' JOBS", ">TRIALS", ">BILL 100")
+	t := report.NewTable("TARGET", ">PEERS' JOBS", ">TRIALS", ">TOTAL 100")
 	for _, r := range rows {
 		trials, bill := changeCells(r.FromEarlier)
 		t.Add(targetCell(r.Target), fmt.Sprint(r.PeerJobs), trials, bill)
@@ -51,7 +51,7 @@ func printParts(w *bytes.Buffer, rows []consortium.SizeRow) {
 		t.Add(targetCell(r.Target), fmt.Sprint(r.PeerJobs), pointsCell(p.CompletedTrials), pointsCell(p.FailedTrials),
 			pointsCell(p.NeverTried), pointsCell(p.WrongSize), pointsCell(p.Late))
 	}
-	w.WriteString("\nThe parts of its BILL 100:\n\n")
+	w.WriteString("\nThe parts of its TOTAL 100:\n\n")
 	t.Print(w, "")
 	w.WriteString(partsLegend)
 }

@@ -38,7 +38,7 @@ Example:
 const gpusLegend = `
 Costs are in percent over the optimum. CHANGE is the paired difference from karasu alone, with one standard error
 over the pairs of an owner and a program. ERROR is the absolute error of the log runtime on untried sizes, times 100,
-and HELD the percentage of runs within their 80% interval.
+and COVERAGE the percentage of runs within their 80% interval.
 `
 
 // Run measures and prints the tables.
@@ -94,7 +94,7 @@ func printGPUResult(w *bytes.Buffer, r *consortium.GPUResult) {
 	}
 	costs.Print(w, "No job has enough sizes to choose from.")
 	w.WriteString("\n")
-	forecasts := report.NewTable("FORECAST AFTER", "METHOD", ">SIZES", ">ERROR", ">HELD")
+	forecasts := report.NewTable("FORECAST AFTER", "METHOD", ">SIZES", ">ERROR", ">COVERAGE")
 	for _, f := range r.Forecasts {
 		forecasts.Add(f.After, f.Method, fmt.Sprint(f.Sizes), percent(f.LogError), percent(f.Held))
 	}

@@ -57,7 +57,7 @@ ALONE and JOINED are mean losses, so lower is better. A pair such as 80/75 is al
 CHANGE    the paired difference ± one standard error over the programs or owners; ! marks a loss of over two
 P95       the 95th percentile of the loss
 OVER 100  percentage of searches whose loss exceeds 100
-HELD      percentage of runs within their 80% interval; WIDTH is the ratio of that interval's ends
+COVERAGE  percentage of runs within their 80% interval; WIDTH is the ratio of that interval's ends
 90% TRUE  percentage of runs in time on the sizes that were called at least 90% likely to be
 LATE      percentage of production runs that fail or are late, and in brackets that on the best size
 HOURS     the time that a search's trials take, one after the other
@@ -136,7 +136,7 @@ func (c benchJoiningCmd) readTables(a *cmdutil.App, b *consortium.Joining) (err 
 }
 
 func printJoining(w *bytes.Buffer, cells []consortium.JoiningCell) {
-	t := report.NewTable("QUESTION", "COMMUNITY", ">N", ">ALONE", ">JOINED", ">CHANGE", ">P95", ">HELD", ">WIDTH", ">90% TRUE", ">TRIALS", ">LATE", ">HOURS", ">OVER 100")
+	t := report.NewTable("QUESTION", "COMMUNITY", ">N", ">ALONE", ">JOINED", ">CHANGE", ">P95", ">COVERAGE", ">WIDTH", ">90% TRUE", ">TRIALS", ">LATE", ">HOURS", ">OVER 100")
 	for _, cell := range cells {
 		alone, joined := figuresOf(cell.Alone), figuresOf(cell.Joined)
 		late := report.Unknown

@@ -13,7 +13,7 @@ const forecastLegend = `
 SIZE      where the untried size lies relative to the job's runs, by its vCPUs
 ALONE     mean absolute error of log runtime, times 100; JOINED is the same with peers' summaries of the other jobs
 LINE      the error of a straight line in log vCPUs through the job's runs
-HELD      share of the measurements within the 80% intervals, in percent; ± is one standard error over the jobs
+COVERAGE  share of the measurements within the 80% intervals, in percent; ± is one standard error over the jobs
 `
 
 // scoreNode measures and prints a real node's forecasts.
@@ -36,7 +36,7 @@ func (c benchPredictCmd) scoreNode(a *cmdutil.App) error {
 		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "forecasts": rows})
 	}
 	return a.Print(func(w *bytes.Buffer) {
-		t := report.NewTable(">OWN RUNS", "SIZE", ">ALONE", ">HELD", ">JOINED", ">HELD", ">LINE")
+		t := report.NewTable(">OWN RUNS", "SIZE", ">ALONE", ">COVERAGE", ">JOINED", ">COVERAGE", ">LINE")
 		for _, r := range rows {
 			t.Add(fmt.Sprint(r.OwnRuns), r.Where, percent(r.Alone), percent(r.HeldAlone), percent(r.Joined), percent(r.HeldJoined), percent(r.Baseline))
 		}

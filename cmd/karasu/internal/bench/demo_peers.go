@@ -47,8 +47,8 @@ func printGrowth(w *bytes.Buffer, rows []consortium.PeersRow) {
 
 func printDemoBills(w *bytes.Buffer, rows []consortium.SizeRow) {
 	fmt.Fprint(w, "\nPay: in each of those communities, the newcomer searches for a job's size, and then runs the job 100 times (karasu bench bill).\n")
-	fmt.Fprint(w, "The bill is what all that costs beyond 100 runs on the best size, so lower is better. The members ran other inputs.\n\n")
-	t := report.NewTable("DEADLINE", ">MEMBERS", ">TRIALS", ">BILL", "JOINING")
+	fmt.Fprint(w, "The extra cost is what all that costs beyond 100 runs on the best size, so lower is better. The members ran other inputs.\n\n")
+	t := report.NewTable("DEADLINE", ">MEMBERS", ">TRIALS", ">EXTRA COST", "JOINING")
 	for _, r := range rows {
 		t.Add(targetCell(r.Target), fmt.Sprint(r.PeerJobs), fmt.Sprintf("%.1f", r.Trials.Mean), report.Percent(r.Bill100.Mean), describeJoining(r.FromAlone))
 	}
@@ -61,9 +61,9 @@ func describeJoining(change *consortium.BillChange) string {
 	case change == nil:
 		return report.Unknown
 	case change.Bill100.Mean < -change.Bill100.SE:
-		return "lowers the bill"
+		return "lowers the cost"
 	case change.Bill100.Mean > change.Bill100.SE:
-		return "raises the bill"
+		return "raises the cost"
 	}
 	return "no clear gain"
 }

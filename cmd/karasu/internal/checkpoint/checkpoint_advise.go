@@ -81,7 +81,7 @@ func (c checkpointAdviseCmd) Run(a *cmdutil.App) error {
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		c.printAdvice(w, res)
 		if other.GetWorthwhile() {
-			fmt.Fprintf(w, "The verdict differs with --objective %s: %s.\n", other.GetGoal().GetObjective(), report.Clean(other.GetVerdict()))
+			fmt.Fprintf(w, "The advice differs with --objective %s: %s.\n", other.GetGoal().GetObjective(), report.Clean(other.GetVerdict()))
 		}
 	})
 }

@@ -150,7 +150,7 @@ func (a *App) NoteHold() bool {
 	}
 	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the change itself has succeeded
 	if status.GetSharingHeld() {
-		a.Note("sharing is on hold after a restore or a lost history; peers receive changes only after: karasu share resume")
+		a.Note("sharing is paused after a restore or a lost history; peers receive changes only after: karasu share resume")
 	}
 	return status.GetSharingHeld()
 }

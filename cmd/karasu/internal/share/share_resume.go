@@ -16,7 +16,7 @@ import (
 )
 
 type shareResumeCmd struct {
-	DryRun bool `help:"Show the review and keep sharing on hold." xor:"answer"`
+	DryRun bool `help:"Show the review and keep sharing paused." xor:"answer"`
 	Yes    bool `help:"Skip the confirmation prompt." xor:"answer"`
 	cmdutil.JSONFlag
 }
@@ -47,7 +47,7 @@ func (c shareResumeCmd) Run(a *cmdutil.App) error {
 	}
 	if !c.Yes {
 		if !a.Confirm("Resume sharing?") {
-			return errors.New("sharing is still on hold; correct the lists with karasu members remove and karasu share retract, or pass --yes")
+			return errors.New("sharing is still paused; correct the lists with karasu members remove and karasu share retract, or pass --yes")
 		}
 		if _, err := service.ResumeSharing(a.Ctx, connect.NewRequest(&karasuv1.ResumeSharingRequest{})); err != nil {
 			return err
@@ -59,7 +59,7 @@ func (c shareResumeCmd) Run(a *cmdutil.App) error {
 
 func printReview(w *bytes.Buffer, m *karasuv1.ResumeSharingResponse) {
 	if !m.GetWasHeld() {
-		fmt.Fprintln(w, "Sharing is not on hold.")
+		fmt.Fprintln(w, "Sharing is not paused.")
 		return
 	}
 	if n := m.GetSynchronisedPeers(); n > 0 {
