@@ -2,4 +2,27 @@
 // docs/design/architecture.md lists in the order of their imports.
 //
 // [New] validates and opens, [App.Start] starts, and [App.Stop] waits for the end.
+//
+// The daemon of a personal home is the same. Before it exits, it removes its socket and answers everyone who has
+// connected, so no request has to be repeated. Until a home has an organisation's name, its daemon signs no record.
+//
+// The commons stores the private database's ID, so that losing the private database retracts nothing. A file beside
+// the key stores it too, so that a second history publishes nothing; see api/sharing/history.go.
+//
+// # State files
+//
+// Package config names most files of a home. The others are:
+//
+//   - noise.json and noise-exact.json: each median's draws under a keyed hash, even after its runs are deleted, and
+//     the workloads and topics that were published without noise.
+//   - networks.json and left.json: the networks from which records came, and those that the home has left.
+//   - former-neighbours.json: homes on the local network that have its records from before an upgrade, and still get
+//     its retractions.
+//   - asked-programs.json: the published programs that were asked about, if network.keep is "used".
+//   - starting: the progress of a daemon that is loading its records, for which commands wait.
+//   - owner: the path of the folder that has the key.
+//   - site-address: the daemon that a site's user last used.
+//   - last-exchange, unconfirmed-records, daemon.lease and on-demand/: the time of the last reconciliation, the
+//     records that no hub has confirmed, the daemon's claim to the home, and the log of a personal home's daemon.
+//     Backups omit these four.
 package node

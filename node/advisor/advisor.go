@@ -15,6 +15,10 @@
 //
 // Package peerindex has peers' records and the pooled models.
 // Package prediction has the runtime models of other jobs, which steps 3 and 5 consult.
+//
+// Only package goal decides what a request inherits. What an answer would be without other jobs is computed by
+// repeating the request with solo. A method declares its capabilities, and no code compares the names of methods.
+// The property tests, starting with laws_test.go, state the laws that answers obey.
 package advisor
 
 import (

@@ -4,6 +4,11 @@
 // However it ends, the saved records are then signed again with a higher revision. If the networks are out of
 // config.toml by then, they keep the retractions. Otherwise they get the records back. That file's change is thus
 // the only step that decides a departure, and no crash can leave one half done.
+//
+// The home also deletes the records that it has received, including those from files, but not those of its members.
+// It would otherwise carry them into its next network, and miss their retractions. On a full disk, it deletes them
+// at a later start, and forwards none until then. If a hub that the home stays with has joined the same community,
+// that hub publishes the home's records there again, and the command warns of it.
 package departure
 
 import (

@@ -1,7 +1,18 @@
 // Package boundary decides with which peers a home exchanges records, and whether it may pass on the records
-// of others. It opens no connection; package p2p asks it. docs/design/community.md explains the rules.
+// of others. It opens no connection; package p2p asks it. docs/design/community.md has an overview.
 //
 // A network is described by identifiers: community names, peer ids and the result of [Circle].
+//
+// A node's identifiers are those in network.bootstrap and network.relays, and the hubs that DNS lists for its
+// names. It also inherits what each bootstrap peer had joined when they first met. A home that joined one hub by
+// its address thus inherits the community's name, and the other hubs accept it too. What that hub joins later is
+// not inherited, and karasu doctor warns of it. Gossip, reconciliation and the DHT all wait for this check.
+//
+// A record does not name its network, so a home with records of several networks forwards none, unless it is a hub.
+// Whatever it joins later is another network, unless it shares an identifier with an earlier one. So is the time
+// before its first join, if that left it with members or with others' records. Two communities are always
+// separate, and so is one that was removed from config.toml by hand. The members of a hub that has left a network
+// still have its records, and count it as a second network.
 package boundary
 
 import (
