@@ -3,7 +3,11 @@
 // A job may have three independent constraints: a minimum of memory, GPU memory or ranks, a maximum of ranks, and a
 // form that its number of ranks must have. A run that satisfies all three can still fail, because the program rejects that one
 // number of ranks, by chance, or because the job is broken. [Fit] conditions these hypotheses on the job's runs.
-// Other jobs of the program set a bounded prior. The method is described in docs/design/search.md.
+// Other jobs of the program set a bounded prior. docs/design/search.md has an overview.
+//
+// MPI jobs, training jobs and jobs of an unknown framework have ranks: one for each GPU, or else for each vCPU. A data
+// framework demands no form, and rarely has a maximum. Only memory can explain a failure with a stated lack of it. The
+// priors were chosen on the tables PB3Opt and scout, and on stand-in programs.
 package failure
 
 import (

@@ -8,5 +8,9 @@
 // A [Demand] is one run too. It is replayed task by task under an [Allocation], to find the
 // executor time that Spark's dynamic allocation would hold.
 //
-// The method is described in docs/design/scaling.md; package replay measures it.
+// docs/design/predict.md lists the assumptions of a replay, and package replay measures it.
+//
+// Where only a stage's total time is known, its tasks' durations are assumed to vary by 20%. The interval widens with
+// the distance from the observed size, to about 22% either way at half of it. Between two observed sizes, both
+// predictions are blended.
 package scaling

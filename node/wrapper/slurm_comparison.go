@@ -8,6 +8,10 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// Before a study concludes on a smaller size, it measures the script's own, which may be far faster than the curve
+// suggests. The result is compared with that size (own_size in JSON). If a limit or the listed sizes forbid that
+// trial, the study and --format say so.
+
 // Comparison sets a study's result against the size in its script.
 type Comparison struct {
 	Configuration string `json:"configuration"`

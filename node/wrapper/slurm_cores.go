@@ -9,6 +9,8 @@ import (
 
 // If a job asks for more memory than MaxMemPerCPU allows, Slurm gives its tasks further CPUs. A threaded program
 // uses them, so that its trial would measure another size than it is stored under.
+//
+// If a trial's lowered request is too little, it fails, and the search goes on with larger sizes.
 
 // usesAddedCPUs reports whether a job's tasks have threads. Plain ranks are as many as the size says, whatever CPUs they get.
 func usesAddedCPUs(l slurm.Layout) bool {

@@ -20,6 +20,11 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
+// Formats other than sbatch state a raised time limit only on standard error. If Slurm refuses that limit, karasu run
+// submits the job on its own size. Without a search, --format sbatch goes by the limit of the job's runs, and only if
+// it has had its present size in three runs over at least a day: a benchmark's limit says nothing about the production
+// script.
+
 const untimedWarning = "warning: a smaller size than the script's may exceed its --time; to have that adjusted, repeat karasu search run, which reuses its trials"
 
 // limitForTuning returns the time limit of the size on which tuning begins, in seconds.

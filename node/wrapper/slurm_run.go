@@ -10,6 +10,9 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// A run that Slurm has not measured is not stored, so it is never published. A rejection is held against a size only
+// if Slurm accepts the job's own.
+
 // launchOnSlurm is [Job.launch] for a job that Slurm measures.
 func (j *Job) launchOnSlurm(ctx context.Context, a *attempt, call invocation, env []string, runtimePath string, signals signalQueue) ending {
 	if end, stopped := stoppedEarly(signals); stopped {

@@ -7,6 +7,9 @@ import (
 )
 
 // Runtimes cannot show whether a job has used what it got. Slurm's accounting sometimes can.
+//
+// Several tasks are assumed to spread over their GPUs, and a job on whole nodes to use all GPUs that it asks for. The
+// format of gres/gpuutil was checked against Slurm's source, and not on real GPUs.
 
 const (
 	// With less than minCPUSeconds or minBusyCPUs, Slurm has probably not seen the program's processes.

@@ -13,6 +13,9 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// A daemon that has only imported a job's runs does not know their unit. With it, --format env warns, and prints the
+// variables as for a unit that the user has chosen.
+
 const (
 	nodesVariable = "KARASU_NODES"
 	// unitsVariable has the size of a Slurm job in the unit of its search.

@@ -7,6 +7,10 @@ import (
 	"github.com/karasu-project/karasu/model/gpu"
 )
 
+// Partitions are not added if the infrastructure is a cloud's, if the user's catalog file describes it, or with --api.
+// A type of GPU has the price of its partition, unless a catalog file gives it one. It is never a default candidate,
+// and its name is public only if the user declares it so.
+
 // Cluster is what a batch scheduler reports of its nodes. Each partition is a machine type. In one with
 // several types of GPU, so is each of those types.
 type Cluster struct {

@@ -21,7 +21,7 @@
 //	policy    advice, tuning and search
 //
 // None has I/O, a clock or protobuf messages. Package jobs loads histories, and package advice
-// presents the results. The method is described in docs/design/scaling.md.
+// presents the results. docs/design/predict.md has an overview of the forecasts.
 //
 // # The path of a request
 //

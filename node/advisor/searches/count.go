@@ -6,6 +6,9 @@ package searches
 //
 // Money is renewed only by a version. Its trials begin before it does, so they get its money once they show a clear change.
 // Further edits until then share that amount, and its trials return to the present version if the change is undone.
+//
+// A changed date or a generated ID in the command is measured, but renews no limit. Without a fresh count, a changed
+// command is measured only while trials are left.
 
 const maxRenewals = 5
 

@@ -3,6 +3,10 @@
 // The result is the largest measured size that reaches the minimum. The next larger size that was tried is
 // the bound, and the sizes between the two are undecided. The job's own runs choose every trial, and other
 // jobs only bound an answer before it has a curve. The package has no I/O and no messages.
+//
+// The first trial is the smallest size. The second is up to three times as large, or four times if a typical program
+// would still be efficient there. Peers choose no trials, because a study must measure its reference, its result and
+// its bound even if it knows the answer.
 package study
 
 import (

@@ -1,6 +1,14 @@
 // Package versions decides which of a job's runs did the same work, so that they can form one curve. It compares
 // runs only on sizes that both have measured, because a new size cannot tell other work from poor scaling.
 // It does no input or output; package jobs stores its decisions.
+//
+// A command has changed if its words, or a script that they name, differ from those of the earlier trials. A Slurm
+// script's comments and options such as --time do not count. Without a known change, a search still checks older runs
+// that have borrowed their labels, that lack the search's input size, or that one of its trials is far from.
+//
+// If a table contradicts a job's curve, the later of the two counts. Rows without dates are later than other such
+// rows, and with --replace later than all runs. A sweep that is imported in parts is compared as a whole. The dated
+// runs of a tuned job are not compared, because production shows how it changes.
 package versions
 
 import (

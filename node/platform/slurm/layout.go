@@ -10,6 +10,8 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
+// A single process stays within one node, and --ntasks-per-socket never changes.
+
 // Layout says which options give a job a size. It can be stored as JSON.
 type Layout struct {
 	Unit Unit

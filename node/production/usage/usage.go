@@ -2,6 +2,9 @@
 // advice, because the next input may be larger. It does no input or output.
 //
 // Taking the advice must not change what the evidence advises, so the present request does not bound it.
+//
+// The evidence is the job's present version. It outlasts a study, and edits of the script's CPUs, partition, --mem or
+// --time.
 package usage
 
 import (

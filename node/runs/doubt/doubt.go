@@ -2,6 +2,14 @@
 // It is the one check before publication, whatever the source of the runs, and does no input or output.
 //
 // A doubt is no proof: some programs really do not scale. The user therefore has the last word.
+//
+// Poor scaling, a slightly superlinear curve and a memory cliff pass. So does a flat curve whose log shows idle task
+// slots. A sound curve stays published if the doubt comes from runs on other sizes, from runs with a stated doubt, or
+// from the latest run alone. Its records are then revised without those runs.
+//
+// An approval covers the runs that the user saw. They count as replaced once a size has lost half of its approved
+// runtimes and the job has new ones. A hold that an upgrade cannot explain by the present rules ends only with an
+// approval, or when none of its runs counts.
 package doubt
 
 import (

@@ -1,4 +1,8 @@
 // Package importer stores runs and executions, names them by rules and watches folders.
+//
+// A more complete log of a stored application replaces its run, which keeps its ID. An equally complete log with
+// another result does not. If reading a log again adds to what its job publishes, or corrects its cluster size, the
+// job needs approval again. A corrected runtime or input size needs none.
 package importer
 
 import (

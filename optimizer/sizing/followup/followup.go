@@ -1,6 +1,18 @@
 // Package followup finds what has changed about a job, and compares its runs before and after. It
 // measures, and predicts nothing: a saving is what the job's runs cost less than earlier ones with
 // the same input. Package savings does that for the sizes that tuning chose.
+//
+// A run's setup is its requested size, its allocation policy and the Spark properties that advice may change. It comes
+// from the log, and is never published. Consecutive runs on one setup form a spell, and each spell is compared with
+// the one before.
+//
+// Each later run is matched with the recent earlier runs that had a similar input. These are scaled to its input by an
+// exponent that is fitted within the spells, and their median is what it would have cost. A change has failed if most
+// runs since have failed, and the job's earlier failures make that unlikely. Only a daily sample of a long history's
+// older logs is read, so the date of a change can be a day late.
+//
+// Of 1,500 simulated steady jobs with up to 30% noise and weekly peaks, five showed a change, and none was told to
+// undo one (TestASteadyJobRaisesNoAlarm of package analyze, with more seeds).
 package followup
 
 import (

@@ -4,6 +4,16 @@
 // A tried configuration is predicted from its own runs. An untried one is predicted from the nearest
 // tried one: by replaying stages if the job has them, and otherwise by the ensemble of the job's own
 // runs and related jobs. The ensemble also supplies the effect of the machine type and memory cliffs.
+//
+// Alone and without stages, twice the vCPUs are assumed to save 38% of the runtime. A compute-bound job is forecast to
+// scale no better beyond its largest size than up to it, so one that scales again after a flat step is underestimated
+// until it has run there.
+//
+// The forecasts do not use the pool of all related jobs. They are anchored on the job's own runs, where the pool adds
+// little, and karasu run must not wait for a fit.
+//
+// For another input size, the job's runs are converted to that input first. A related job whose memory cliff lies
+// between the two inputs then seems to contradict them, so the forecast lacks that cliff, and a note says so.
 package forecast
 
 import (

@@ -1,6 +1,10 @@
 // Package goal holds what a user wants of a job as one value, and decides what a request inherits from the
 // job's tuning and its search. It has no I/O and no messages: package jobs converts and loads goals, and
 // package report words them. The deadline and the budget of a training plan are not goals in this sense.
+//
+// An efficiency replaces the objective and the limits. A limit, or an objective other than cost and core hours,
+// replaces an efficiency. If no size meets both limits of a job in production, the deadline comes before the budget.
+// If no trial has met the deadline, production still pursues it, unless the job was tuned before its search.
 package goal
 
 import (

@@ -10,4 +10,16 @@
 //  4. A [Pattern], or else package counter, finds the job's progress in those files. That gives its [Speed] ([Study.Measure]).
 //
 // Only the last step uses the pattern, so a corrected one needs no new trial.
+//
+// The watcher lets no trap and no later line of the script run, since those often copy results or submit the next job.
+// It then cancels its own job, so that an import from sacct does not take it for a whole run. Slurm counts a node's
+// prolog against the time limit, so a long prolog ends a trial early. The script's processes inherit stdbuf, which
+// slows a job whose main work is a pipe of text tools.
+//
+// The first third of the time is dropped, because programs tune themselves then. A trial has no speed if fewer than
+// five readings follow, if its counter goes back, or if its progress stops before the end.
+//
+// An efficiency above 110% is doubted if lines are counted, since every rank may print them, and with --step-grows,
+// since the steps then probably do not grow. That flag is also doubted if the script seems to fix its size, or shows
+// no worker for each GPU: a job that ignores its size would seem to scale perfectly.
 package short

@@ -11,6 +11,10 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
+// A claim that is not renewed belongs to a command that has died, perhaps with its container. The user is told its
+// size and its host, because a job that was submitted to a cluster may still be there. That trial's cost is unknown,
+// and does not count towards the limits.
+
 // noteClaims returns the IDs of the journal's claimed trials, and makes them those that are renewed.
 func (r *Runner) noteClaims() (ids []string) {
 	for _, t := range r.trials {

@@ -21,6 +21,9 @@ import (
 //
 // A closing run is paid for, but it is not a measurement. It may find the checkpoint of the trial before it, and a
 // further run would reopen a search that has ended. It therefore has no claim, and the daemon gets only its cost.
+//
+// A job in doubt that has no size of its own closes on its slowest size, if its last trial was far faster than
+// another.
 
 // ErrIncompleteOutput means that the job's output may have been damaged by a trial, and has not been written again.
 var ErrIncompleteOutput = errors.New("the job's output may be incomplete")

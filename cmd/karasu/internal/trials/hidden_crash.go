@@ -16,6 +16,8 @@ import (
 
 // A pipe to tee or a last command hides a program's exit code, so a trial can succeed although its output ends with
 // an error. Only other sizes can show whether that was a crash. Its run is held in doubt until they have, and is then corrected.
+//
+// Correcting a run needs a token that may delete runs.
 
 // crashStatus is what the errors in the output of a successful trial mean.
 type crashStatus string

@@ -4,6 +4,11 @@
 // A repeat that began at the same time looks exactly the same, and only the user can tell the
 // two apart. This package therefore reports candidates and the evidence for each, and changes
 // nothing.
+//
+// Rows of one table never replace each other. A row with the job, size and start time of a stored run counts in its
+// place even without --replace, and the earlier run stays listed. With only a date or no start, it counts as a repeat.
+// A token that may report but not read imports tables without this check. In JSON, corrections lists every
+// disagreement, with outdated for a run that is stored but does not count.
 package conflict
 
 import (
