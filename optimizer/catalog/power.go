@@ -12,6 +12,8 @@ import (
 // The factors that make per-processor figures comparable with the watts in machines.csv, which include
 // memory and the rest of the server: watts = factor x vCPUs x watts per thread + watts per GiB x memory.
 // They minimise the squared relative error on the types of machines.csv that match processors.csv.
+// On those 310 types, at half load, the formula differs from Teads' figure by 7% in the median and by 15% at the
+// 90th percentile (TestEstimatesAgreeWithTheTable). That is agreement between two estimates, and no measurement.
 const (
 	idleCPUFactor, idleWattsPerGiB = 1.93, 0.186
 	fullCPUFactor, fullWattsPerGiB = 1.73, 0.584

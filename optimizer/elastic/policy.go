@@ -6,7 +6,7 @@ import (
 )
 
 // Policy are the constants of the controller. They were chosen on measured curves of
-// parameter-server training (see docs/design/training.md); sizes are in units of 8 worker cores.
+// parameter-server training (see docs/benchmarks/training.md); sizes are in units of 8 worker cores.
 type Policy struct {
 	// Kappa is the elasticity of speed by size at which growing ends: it trades an
 	// efficiency of sqrt(Kappa) for a speed of sqrt(1 - Kappa) of the cap.

@@ -1,6 +1,10 @@
 """Measure the size and speed of Parquet checkpoints relative to a shuffle of the same rows.
 
 Usage: python calibrate.py TABLE.parquet...
+
+The advice uses the medians over the TPC-H tables orders, partsupp and lineitem (scale factor 0.3,
+from tpchgen-cli), each with and without its strings. Parquet takes 0.57 of the shuffle's size
+(0.37 to 0.70), and a core writes and reads back 11 MB per second (8 to 83).
 """
 
 import sys

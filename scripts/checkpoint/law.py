@@ -5,6 +5,10 @@
 Each job runs without and with frame() in the first application, and again in the retry. Run
 both in one empty folder. TestLawOnSpark in node/checkpoint does so, also for the Scala class.
 Run it in both languages before adding a version of Spark to the supported ones.
+
+With KARASU_SPARK_LAW='--plans 200 --seed 1000', all plans give equal results and are reused on
+Spark 4.3.0. The examples also pass on 3.5.8, 4.0.5, 4.1.4 and 4.2.1 in Python, and on 4.0.5 and
+4.3.0 in Scala. The form with coalesce=True is tested only on 4.3.0.
 """
 
 import argparse

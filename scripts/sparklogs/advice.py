@@ -7,6 +7,28 @@ Each job runs once, is analyzed, and runs again with the printed settings. The s
 succeed and, unless it got more memory, not cost more. Where the advice predicts executor time,
 that must be within 20%. A promised release of executors must occur, to within 10 points.
 All jobs take about an hour. A first run that is already in OUT is reused.
+
+These are executor seconds from one run each on Spark 4.3.0, with up to four jobs at once on
+two busy vCPUs. A release is relative to holding the maximum from the first executor's arrival.
+
+    job                 before  predicted  after  promised  released
+    dynamic-allocation    1953       1220   1245       38%       39%
+    long-timeout          1938       1203   1242       38%       39%
+    funnel                1935       1245   1243       36%       37%
+    branches              2401       1181   1149       17%       16%
+    polling               1948        996    995       49%       50%
+    count                  670        335    309
+    barrier                358        268    252
+    partitions             550               188
+    initial-partitions     545               179
+    spare-heap             124               128
+    heap                failed                 7
+    off-heap            failed                 6
+
+No rule was derived from funnel, branches or polling. Remote shuffle services, session timeouts
+and executor shapes were not run. The remedies spark.default.parallelism,
+spark.sql.files.maxPartitionBytes and spark.sql.adaptive.skewJoin.enabled were each run outside
+this script, and shortened the stage that they name.
 """
 
 import json

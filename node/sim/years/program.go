@@ -3,6 +3,14 @@
 // [Generate] draws a job and its events from a seed, [Live] runs it against a daemon, and [Score]
 // compares the outcome with the simulation's own truth. The package imports nothing from the
 // sizing engine, so an error in the engine's models cannot hide in the truth too.
+//
+// make years exits with 1 if a year breaks the bound on harm, has a known peak on the light size or overstates its
+// saving by 5%. 100 years take about 40 CPU minutes. To see one year's mode and events, run:
+//
+//	go run ./node/sim/years/simulate -first SEED -years 1
+//
+// Half of the years have heavy-tailed noise that is fitted to the repeated runs of Bell and C3O. The jobs have two
+// stages, their logs have no task times, and the client's behaviour during outages is simulated too.
 package years
 
 import "math"

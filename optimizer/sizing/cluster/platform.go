@@ -63,7 +63,14 @@ type Platform struct {
 	overheadFactor float64
 }
 
-// platforms is searched in order. Its sources are listed in docs/reference/platforms.md.
+// platforms is searched in order. The limits are those of the vendors' manuals:
+//
+//   - EMR Serverless: https://docs.aws.amazon.com/emr/latest/EMR-Serverless-UserGuide/app-behavior.html
+//   - Dataproc Serverless, in its standard tier: https://cloud.google.com/dataproc-serverless/docs/concepts/properties
+//   - Glue, whose disk is the free part: https://docs.aws.amazon.com/glue/latest/dg/worker-types.html
+//   - YARN's memory on EMR, as of 2022: https://docs.aws.amazon.com/emr/latest/ReleaseGuide/emr-hadoop-task-config.html
+//   - YARN's memory on Dataproc: https://cloud.google.com/data-fusion/docs/concepts/cluster-sizing
+//   - The reservations of AKS: https://learn.microsoft.com/azure/aks/node-resource-reservations
 var platforms = []Platform{
 	{
 		Name: EMRServerless, Title: "EMR Serverless", minCores: 1, maxCores: 16, MinGiBPerCore: 2, MaxGiBPerCore: 7.5,

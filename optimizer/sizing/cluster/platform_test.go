@@ -31,7 +31,7 @@ func TestPlatformOf(t *testing.T) {
 	}
 }
 
-// The figures are the vendors', as cited in docs/reference/platforms.md.
+// The figures are the vendors', as cited in platform.go.
 func TestGrantsAreWithinTheVendorsFigures(t *testing.T) {
 	for label, documentedMiB := range map[string]map[string]float64{
 		EMR: {

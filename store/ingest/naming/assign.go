@@ -123,6 +123,9 @@ func byName(all []*Sighting) map[string][]*Sighting {
 }
 
 // split sets the jobs of the chronological runs of one name.
+// Programs (script, class or Glue job) and environments (user, queue or namespace) become separate jobs if they
+// keep alternating, or if their task times differ severalfold. A new version, a temporary folder or an occasional
+// rerun by another user stays in the same job.
 func split(name string, runs []*Sighting) {
 	traces := make([]job.Trace, len(runs))
 	for i, s := range runs {

@@ -11,4 +11,8 @@
 // Numbers are sums over ended tasks in which each partition of a stage counts once.
 // Event logs are not trusted: whatever a log holds, the execution passes
 // [model.Execution.Validate].
+//
+// The input size includes the columns and row groups that a query skips. It is too high if a stage mixes cache
+// and storage, or if Spark has abbreviated a path that is scanned repeatedly. The tests of algorithms use logs
+// from real Spark, but none of GraphFrames, XGBoost4J or Databricks.
 package spark

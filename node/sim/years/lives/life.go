@@ -3,6 +3,15 @@
 // The years of package years test the calendar and the daemon's failures on oversized jobs. Lives test
 // the choice of size, also for jobs that are late or do not scale. [Data.Generate] draws a life, [Live]
 // runs it against a daemon, and [Score] compares the outcome with that of a clairvoyant.
+//
+// No life has peers, and those with logs have a synthetic curve. The flag -cold makes the first run of a share of
+// the lives take 1.3 to 3 times as long. These seeds are held out:
+//
+//	go run ./node/sim/years/simulate -half held-out -first 9301 -lives 10 -cold 0.5 -failures 0.01
+//
+// None of those 150 lives exceeds the bound on harm, but three stay late: two on their largest allowed size, and one
+// that the bound keeps on its late baseline. With -half held-out -kind growth, every fourth seed from 9400 to 9596
+// gives a growing job without a target. Tuning makes 10 runs of those 50 jobs late, and none exceeds the bound.
 package lives
 
 import (
