@@ -91,6 +91,11 @@ class StepTimer:
     operation in which one can wait, or to the end of the last forward pass if that comes first.
     It starts no collective operation itself, so it cannot deadlock a job.
 
+    With DDP, that covers loading and the forward pass. With buffers such as BatchNorm's, with FSDP
+    or with Hugging Face's language models, it covers only loading. A worker that is slow in the
+    rest of the step is not named. On GPUs, the host's clock misses asynchronous work, and with
+    pipeline parallelism it includes waits for other stages.
+
     Create one in every process. Call forward_ended before each backward pass, and step after each
     optimizer step.
     """
