@@ -34,7 +34,7 @@ Stop the old daemon permanently before starting this one. Two daemons with one k
 conflicting records, and peers then ignore both.
 
 The restored daemon sends no records until you run karasu share resume. Repeat any imports
-first: published records whose runs are missing from the backup are then withdrawn.
+first. Summaries that were published after the backup stay published.
 
 Examples:
 
