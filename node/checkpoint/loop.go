@@ -72,6 +72,8 @@ func (j *jobGraph) chainedIteration(s model.Stage) iteration {
 }
 
 // separateIteration counts the independent repetitions of a stage that one line of code started.
+// PySpark logs no line for a DataFrame's write, so independent queries in a Python loop may not be
+// recognised as a loop.
 func (j *jobGraph) separateIteration(s model.Stage) (it iteration) {
 	if s.CallSite == "" {
 		return it

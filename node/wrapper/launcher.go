@@ -154,7 +154,9 @@ func (l *Launcher) build(run *karasuv1.FinishRunRequest, eventDir string) invoca
 }
 
 // shapeSettings returns the properties that give each executor a shape. The shape's memory includes
-// the overhead, and whatever else the command's own settings add to the heap.
+// the overhead, and whatever else the command's own settings add to the heap. The overhead is
+// Spark's own 10% of the heap, and at least 384 MiB, unless the command or Spark's defaults file
+// states another. A standalone cluster has none.
 func (s *submit) shapeSettings(shape model.ExecutorShape) map[string]string {
 	const mib, gib = 1 << 20, 1 << 30
 	properties := maps.Clone(s.properties)

@@ -55,6 +55,8 @@ func (e *entry) runtimePath() string {
 }
 
 // billedSeconds returns the part of an ended command's wall time that it has stated, or 0.
+// The run is priced by its wall time instead if the stated time is unreadable or longer than the
+// command ran, or if the spool cannot be written.
 func (e *entry) billedSeconds(wallSeconds float64) (float64, error) {
 	if e.dir == "" {
 		return 0, nil

@@ -178,6 +178,8 @@ func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
 }
 
 // stopAfter returns the time in seconds after which a trial's command is ended; 0 is never.
+// A command needs time beside its job, such as to start a JVM, so the longest such time of the earlier
+// trials is added to [limits.lostAfter]. The cost limit may end the command sooner.
 func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 	if endsItself := l.terms().GetShortSeconds() > 0; endsItself || !l.terms().GetStoppable() {
 		return 0
