@@ -37,6 +37,8 @@ type invocation struct {
 	HidesSlurm bool
 }
 
+// parse decides how the job's command gets its size. A spark-submit command with a placeholder is treated
+// like any other program: its placeholders are filled, and none of its options is changed.
 func (j *Job) parse() command {
 	prefix, program := splitPrefix(j.Command)
 	getenv := func(name string) string {

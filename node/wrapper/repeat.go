@@ -50,6 +50,7 @@ func canChangeType(kind command, r *karasuv1.BeginRunRequest) bool {
 }
 
 // hasSecondChoice asks the daemon whether it would replace the attempt's machine type. It does not if that is pinned or stated.
+// There is no second choice while the daemon is down, or if the command cannot be given another type.
 func (j *Job) hasSecondChoice(ctx context.Context, a *attempt) bool {
 	question, size := proto.CloneOf(a.report.GetRun()), a.report.GetConfiguration()
 	if size == nil || !a.online || !canChangeType(a.command, question) {

@@ -25,7 +25,7 @@ const (
 func (n *Network) startDiscovery() error {
 	if n.settings.DHT {
 		// Act as a DHT server unless this node is known to be unreachable. A private network has no public
-		// DHT servers to rely on.
+		// DHT servers to rely on. The DHT stores only addresses and adverts, and no summary or model.
 		mode := dht.ModeAutoServer
 		switch {
 		case n.settings.Role == Hub:

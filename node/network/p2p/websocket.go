@@ -23,6 +23,7 @@ import (
 // installProxy makes WebSocket dials choose their proxy with proxyFor. Without it, dials to /ws addresses
 // would ignore HTTPS_PROXY, even though they are tunnelled with CONNECT just like HTTPS. It changes the
 // process-wide default dialer of gorilla/websocket, because go-libp2p offers no other hook.
+// Plain TCP and QUIC connections never use a proxy.
 var installProxy = sync.OnceFunc(func() {
 	gorilla.DefaultDialer.Proxy = func(r *http.Request) (*url.URL, error) { return proxyFor(r.URL.Host) }
 })

@@ -116,6 +116,8 @@ func (s *Standing) count(w window) {
 }
 
 // AtRisk reports whether the bound is reached if the runs with an unknown effect did harm.
+// A run's effect is unknown until it reports, so overlapping runs fall back once [params.MaxHarmed] of them
+// have a tuned size.
 func (s *Standing) AtRisk() bool { return s.reachesBound(s.Unknown) }
 
 func (s *Standing) reachesBound(moreLost int) bool {
