@@ -47,7 +47,7 @@ type Size struct {
 }
 
 // The simulated training: a worker makes so many steps a second alone, and the parameter
-// server slows them down from about the knee on, as measured jobs do (docs/guides/training.md).
+// server slows them down from about the knee on, as measured jobs do (docs/design/training.md).
 const (
 	trainingNetwork = "resnet"
 	trainingMachine = "m5.2xlarge"

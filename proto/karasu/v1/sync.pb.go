@@ -1,4 +1,4 @@
-// Frames of the catch-up streams. docs/design/community.md explains them.
+// Frames of the catch-up streams. docs/design/community.md has an overview of reconciliation.
 //
 // A frame is a varint length and one SyncFrame. Control frames are at most 64 KiB;
 // a records frame may hold one record that is larger. The two sides speak in
