@@ -20,7 +20,7 @@ import (
 // These lists do not follow from the scopes, so that a new scope cannot take a procedure out of the log.
 var (
 	// queries change nothing that the log should show. Backup is a stream, and only the socket serves it.
-	queries = strings.Fields(`AdviseCheckpoint AnalyzeFleet AnalyzeJob Backup CompareCheckpoints DescribeTopic Diagnose FollowCheckpoint
+	queries = strings.Fields(`AdviseCheckpoint AnalyzeFleet AnalyzeJob Backup CompareCheckpoints DescribeTopic Diagnose FindMovedRows FollowCheckpoint
 		GetElasticJob GetExecution GetJob GetLogbook GetRecord GetSearch GetTuning Predict PreviewApproval PreviewShare Recommend
 		ResizeDefinition SimulateCheckpoints Status Sweep`)
 	// jobReports are what jobs send in the course of their work.

@@ -44,6 +44,7 @@ func testChoicesAndReceipts(t *testing.T, _ release, o *organisation) {
 	if spent := o.settledPreview().Budget.Spent; spent != 20 {
 		t.Fatalf("the release has spent %g, want two draws of 10", spent)
 	}
+	want["peers ignore"].(object)["follows_hubs"] = true // a home that states nothing follows its hubs' exclusions
 	o.upgradeAndRestore(func(name string, home *organisation) { covers(t, name, want, home.communityState(), true) })
 }
 

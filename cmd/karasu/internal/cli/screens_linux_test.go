@@ -24,7 +24,7 @@ var notQueries = slices.Concat(
 		"elastic finish", "runs delete", "jobs set", "jobs confirm", "jobs delete", "jobs apply", "jobs split", "share publish", "share resume",
 		"records export", "peers reset", "invite create", "invite revoke", "leave", "members add", "members remove", "org create", "org request",
 		"org delegate", "org import", "org announce", "org rotate", "org revoke", "init", "token create", "token revoke", "backup", "restore",
-		"login", "logout",
+		"login", "logout", "catalog add",
 	},
 	// These print what import csv or import spark does, or need another system.
 	[]string{
