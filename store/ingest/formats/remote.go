@@ -2,12 +2,14 @@ package formats
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"iter"
 	"strings"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/ingest/internal/bucket"
 )
 
@@ -52,6 +54,9 @@ func cached(l Log, version string, fsys *bucket.FS, c cache) Log {
 		}
 		failures := fsys.Failures()
 		e, err := download(ctx, progress)
+		if errors.Is(err, bucket.ErrArchived) { // it lasts, but is not cached, since restoring an object keeps its version
+			return nil, &ingest.Problem{File: l.Name, Text: "is archived: restore it, and then read it with karasu import"}
+		}
 		if fsys.Failures() == failures && ctx.Err() == nil { // a reader may take a failed download for a corrupt file
 			_ = c.store(l.Name, version, e, err) // without a cache, the log is downloaded again
 		}

@@ -3,6 +3,7 @@ package formats
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -19,6 +20,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/karasu-project/karasu/store/ingest"
 )
 
 const samples = "../../../scripts/sparklogs/sample"
@@ -30,6 +33,8 @@ type server struct {
 	lists, downloads atomic.Int32
 	// busy requests are answered with 503, and cut downloads end after 100 bytes.
 	busy, cut atomic.Int32
+	// isArchived refuses all downloads, as S3 does those from Glacier.
+	isArchived atomic.Bool
 }
 
 func newServer(t *testing.T) *server {
@@ -48,6 +53,9 @@ func newServer(t *testing.T) *server {
 		case r.URL.Query().Has("prefix"):
 			s.lists.Add(1)
 			s3.ServeHTTP(w, r)
+		case s.isArchived.Load():
+			w.WriteHeader(http.StatusForbidden)
+			_, _ = fmt.Fprint(w, "<Error><Code>InvalidObjectState</Code><Message>The operation is not valid for the object's storage class</Message></Error>")
 		case s.cut.Add(-1) >= 0:
 			whole := httptest.NewRecorder()
 			s3.ServeHTTP(whole, r)
@@ -169,6 +177,36 @@ func TestBucketPagingRetriesAndChanges(t *testing.T) {
 	for url, want := range map[string]string{"s3://logs/app": "no such object", "s3://other": "bucket does not exist", "s3://": "has the form", "s3://key:secret@logs": "has the form"} {
 		if got := fmt.Sprint(readAll(t, Spark(), url)); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", url, got)
+		}
+	}
+}
+
+func TestAnArchivedLogIsALastingProblemUntilItIsRestored(t *testing.T) {
+	s, flink := newServer(t), t.TempDir()
+	if err := os.WriteFile(filepath.Join(flink, "job.json"), []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range []struct {
+		format Format
+		dir    string
+	}{{Spark(), samples}, {Hadoop(), "../hadoop/testdata"}, {Flink(), flink}} {
+		url := fmt.Sprint("s3://logs/", i)
+		s.upload(c.dir, fmt.Sprint(i, "/"))
+		s.isArchived.Store(true)
+		archived := 0
+		for l, err := range c.format.Find(t.Context(), url) {
+			if err != nil {
+				continue // the file is no log
+			}
+			_, err = l.Read(t.Context(), nil)
+			if problem, lasts := errors.AsType[*ingest.Problem](err); !lasts || !strings.HasPrefix(problem.Text, "is archived") {
+				t.Errorf("%s: %v", l.Name, err)
+			}
+			archived++
+		}
+		s.isArchived.Store(false)
+		if diff := cmp.Diff(readAll(t, c.format, c.dir), readAll(t, c.format, url), cmpopts.EquateEmpty()); diff != "" || archived == 0 {
+			t.Errorf("%s, after %d logs were restored: %s", c.dir, archived, diff)
 		}
 	}
 }

@@ -24,8 +24,8 @@ const (
 	// DefaultQuiet is how long one that is not complete has not changed when it is
 	// taken as it is.
 	DefaultQuiet = 10 * time.Minute
-	// retry is when something that failed for no reason of its own is tried again.
-	retry = 30 * time.Second
+	// minRetry and maxRetry bound the pause after a failure that may pass.
+	minRetry, maxRetry = 30 * time.Second, time.Hour
 )
 
 // Item is one record in the folder: a file, or a folder that is one log.
@@ -101,12 +101,22 @@ type state struct {
 	done bool
 	// tried says that it was read as it is, and was not complete.
 	tried bool
-	// again is when to try what failed; zero is at once.
+	// again is when to try what failed; zero is at once. pause is the time until then from the failure.
 	again time.Time
+	pause time.Duration
+	// failure is the text of the latest error that was reported.
+	failure string
 	// bad says that it could not be read or stored.
 	bad bool
 	// mark is the last round in which it was there.
 	mark int
+}
+
+// backOff postpones the next attempt by twice as long as the last. That attempt waits for a regular scan, because
+// another listing of a bucket costs money, and does nothing for the item.
+func (s *state) backOff(now time.Time) {
+	s.pause = min(max(2*s.pause, minRetry), maxRetry)
+	s.again = now.Add(s.pause)
 }
 
 // New returns a watcher that has not looked yet.
@@ -215,16 +225,13 @@ func (w *Watcher) one(ctx context.Context, item Item) time.Time {
 		w.items[item.Path] = s
 		seen, err := w.o.Seen(ctx, item)
 		if err != nil {
-			s.again = now.Add(retry)
+			s.backOff(now)
 		}
 		s.done = seen
 	}
 	s.mark = w.round
-	switch {
-	case s.done:
+	if s.done || now.Before(s.again) {
 		return time.Time{}
-	case now.Before(s.again):
-		return s.again
 	}
 	// Clocks of file servers may differ from this one: what was seen unchanged counts,
 	// too.
@@ -240,8 +247,8 @@ func (w *Watcher) one(ctx context.Context, item Item) time.Time {
 		return now.Add(w.o.Settle - unchanged)
 	}
 	if !w.take(ctx, item, s, quiet) {
-		s.again = w.o.Now().Add(retry)
-		return s.again
+		s.backOff(w.o.Now())
+		return time.Time{}
 	}
 	if !s.done {
 		return now.Add(w.o.Quiet - unchanged)
@@ -264,6 +271,15 @@ func (w *Watcher) setBad(s *state, bad bool) {
 	})
 }
 
+// report counts an item as unreadable, and tells of its error unless that is the same as the last time.
+func (w *Watcher) report(item Item, s *state, err error) {
+	w.setBad(s, true)
+	if w.o.Unreadable != nil && err.Error() != s.failure {
+		w.o.Unreadable(item, err)
+	}
+	s.failure = err.Error()
+}
+
 func (w *Watcher) waiting(item Item, err error) {
 	if w.o.Waiting != nil {
 		w.o.Waiting(item, err)
@@ -282,17 +298,12 @@ func (w *Watcher) take(ctx context.Context, item Item, s *state, quiet bool) boo
 			w.waiting(item, err)
 			return true
 		}
-		if w.o.Unreadable != nil {
-			w.o.Unreadable(item, err)
-		}
+		w.report(item, s, err)
 		s.done = true // until it changes, or a later version looks at it
 		return true
 	case err != nil:
 		if ctx.Err() == nil && !errors.Is(err, fs.ErrNotExist) {
-			w.setBad(s, true)
-			if w.o.Unreadable != nil {
-				w.o.Unreadable(item, err)
-			}
+			w.report(item, s, err)
 		}
 		return false
 	case !quiet && (!e.Finished() || e.EndEstimated || e.Quality.Cut):
@@ -304,10 +315,7 @@ func (w *Watcher) take(ctx context.Context, item Item, s *state, quiet bool) boo
 		result, err := w.o.Store(ctx, item, *e)
 		if err != nil {
 			if ctx.Err() == nil {
-				w.setBad(s, true)
-				if w.o.Unreadable != nil {
-					w.o.Unreadable(item, err)
-				}
+				w.report(item, s, err)
 			}
 			return false
 		}

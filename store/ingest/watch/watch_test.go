@@ -323,3 +323,29 @@ func TestALogWithoutFilesIsNotOld(t *testing.T) {
 	f.look(t, w, time.Minute)
 	f.want(t, "once quiet", nil, []string{item.Path})
 }
+
+func TestALastingFailureBacksOffWithoutFurtherListings(t *testing.T) {
+	now, listings, reads, reports := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), 0, 0, 0
+	item := watch.Item{Path: "a", Modified: now.Add(-time.Hour), Read: func(context.Context) (*model.Execution, error) {
+		reads++
+		return nil, errors.New("access denied")
+	}}
+	w := watch.New(watch.Options{
+		Path: "s3://logs", Now: func() time.Time { return now },
+		Find: func(context.Context) iter.Seq2[watch.Item, error] {
+			listings++
+			return func(yield func(watch.Item, error) bool) { yield(item, nil) }
+		},
+		Seen:       func(context.Context, watch.Item) (bool, error) { return false, nil },
+		Unreadable: func(watch.Item, error) { reports++ },
+	})
+	for end := now.Add(24 * time.Hour); now.Before(end) && listings < 10_000; {
+		var err error
+		if now, err = w.Look(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if listings != 24*12 || reads < 24 || reads > 32 || reports != 1 || w.Status().Unreadable != 1 {
+		t.Errorf("a day had %d listings, %d downloads and %d reports; want one every 5 minutes, about one an hour, and one", listings, reads, reports)
+	}
+}

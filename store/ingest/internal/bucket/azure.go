@@ -92,6 +92,8 @@ func explainAzure(err error) error {
 		return err
 	case r.StatusCode == http.StatusPreconditionFailed:
 		return errChanged
+	case r.ErrorCode == "BlobArchived", r.ErrorCode == "BlobBeingRehydrated":
+		return ErrArchived
 	case r.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%s (the account needs the role Storage Blob Data Reader)", r.ErrorCode)
 	default:

@@ -2,9 +2,12 @@ package bucket
 
 import (
 	"errors"
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 )
 
 // These tests make no requests; those in package formats use an S3 server.
@@ -22,6 +25,14 @@ func TestAzureAddresses(t *testing.T) {
 		}
 		if err := explainAzure(&url.Error{URL: want, Err: errors.New("timeout")}); strings.Contains(err.Error(), "secret") {
 			t.Errorf("the SAS token is shown: %v", err)
+		}
+	}
+}
+
+func TestAzureNamesAnArchivedBlob(t *testing.T) {
+	for code, want := range map[string]bool{"BlobArchived": true, "BlobBeingRehydrated": true, "LeaseAlreadyPresent": false} {
+		if err := explainAzure(&azcore.ResponseError{ErrorCode: code, StatusCode: http.StatusConflict}); errors.Is(err, ErrArchived) != want {
+			t.Errorf("%s: %v", code, err)
 		}
 	}
 }

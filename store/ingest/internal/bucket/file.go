@@ -9,6 +9,9 @@ import (
 
 var errChanged = errors.New("the object changed after it was listed; try again")
 
+// ErrArchived means that an object is in a storage class from which it cannot be read until somebody restores it.
+var ErrArchived = errors.New("the object is archived")
+
 // file streams an object. Consecutive reads share one response, and an interrupted download
 // resumes where it stopped.
 type file struct {
@@ -65,11 +68,14 @@ func (f *file) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-// fail does not wrap err: readers would take an unexpected EOF for a truncated log.
+// fail does not wrap other errors than [ErrArchived]: readers would take an unexpected EOF for a truncated log.
 func (f *file) fail(err error) error {
 	f.fs.failures.Add(1)
 	if f.fs.ctx.Err() != nil {
 		return f.fs.ctx.Err()
+	}
+	if errors.Is(err, ErrArchived) {
+		return ErrArchived
 	}
 	return errors.New("download failed: " + err.Error())
 }

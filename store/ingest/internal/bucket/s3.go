@@ -121,6 +121,8 @@ func (s *s3Store) explain(err error) error {
 	switch r := minio.ToErrorResponse(err); {
 	case r.StatusCode == http.StatusPreconditionFailed:
 		return errChanged
+	case r.Code == "InvalidObjectState":
+		return ErrArchived
 	case r.Code == "IllegalLocationConstraintException":
 		return fmt.Errorf("%w (set AWS_REGION to the bucket's region)", err)
 	case r.Code == "AccessDenied":
