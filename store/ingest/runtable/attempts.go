@@ -93,7 +93,7 @@ func (t *Table) findRestarts(p *plan, s *sample) restarts {
 	for name, at := range p.raw {
 		r.ofSlurm = r.ofSlurm || isSacctColumn(name)
 		switch {
-		case slices.Contains(t.excluded, name):
+		case t.excluded[name]:
 		case at == idAt:
 			r.idAt = at
 		case name == restartsName:

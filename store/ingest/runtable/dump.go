@@ -47,7 +47,7 @@ type dumpColumns struct {
 func (p *plan) planDump(opts Options) {
 	find := func(keys ...string) int {
 		for _, key := range keys {
-			if at := slices.IndexFunc(p.names, func(name string) bool { return delimited.Key(name) == key }); at != absent && !slices.Contains(opts.Ignore, p.names[at]) {
+			if at := slices.IndexFunc(p.names, func(name string) bool { return delimited.Key(name) == key }); at != absent && !opts.excluded[p.names[at]] {
 				return at
 			}
 		}
@@ -58,7 +58,7 @@ func (p *plan) planDump(opts Options) {
 		stepsExit: find(stepsExitKey), nodeSize: opts.NodeSize, withGPUs: opts.WithGPUs,
 	}
 	hasBothCounts, hasOneCount := d.nodes != absent && d.cpus != absent, d.nodes != absent || d.cpus != absent
-	hasOwnColumns := slices.ContainsFunc(p.ignored, func(name string) bool { return !isSacctField(name) && !slices.Contains(opts.Ignore, name) })
+	hasOwnColumns := slices.ContainsFunc(p.ignored, func(name string) bool { return !isSacctField(name) && !opts.excluded[name] })
 	isFromSacct := d.tres != absent || !hasOwnColumns && (hasBothCounts || hasOneCount && d.jobID != absent)
 	timeAt, hasTime := p.at["runtime_s"]
 	hasSacctTime, statesOwnSize := hasTime && isSacctField(p.names[timeAt]), opts.PerNode > 0 || len(p.sizeFactors) > 1

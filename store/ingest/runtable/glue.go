@@ -40,10 +40,10 @@ func (c glueColumns) get(record []string, key string) string {
 }
 
 // useGlueColumns reads the names of Glue's job runs where nothing else provides their columns.
-func (p *plan) useGlueColumns(names, excluded []string) {
+func (p *plan) useGlueColumns(names []string, excluded columnSet) {
 	use := func(key, column, unit string) {
 		i := slices.IndexFunc(p.ignored, func(name string) bool {
-			return delimited.Key(name) == key && !slices.Contains(excluded, name)
+			return delimited.Key(name) == key && !excluded[name]
 		})
 		if i >= 0 && !p.provides(column) {
 			p.at[column], p.units[column], p.guessed[column] = p.raw[p.ignored[i]], unit, p.ignored[i]
@@ -61,7 +61,7 @@ func (p *plan) useGlueColumns(names, excluded []string) {
 	p.glue = glueColumns{}
 	for i, name := range names {
 		switch key := delimited.Key(name); {
-		case slices.Contains(excluded, name):
+		case excluded[name]:
 		case key == glueState && len(p.rules) == 0: // the rules of a mapping decide by themselves
 			p.glue[key] = i
 		case key == glueClass, key == glueVersion, key == glueDPUSeconds:

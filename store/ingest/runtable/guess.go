@@ -200,10 +200,13 @@ func (p *plan) reads(position int, columns ...string) bool {
 	})
 }
 
-// isDismissed reports whether the user has said to ignore a column.
-func (t *Table) isDismissed(name string) bool {
-	return slices.ContainsFunc(t.opts.Ignore, func(ignored string) bool { return lower(ignored) == lower(name) })
-}
+// columnSet has names of columns in lower case. A table may have thousands, each of which is looked up in it.
+type columnSet map[string]bool
+
+// dismiss ignores a column, as the user or the table's format asks.
+func (t *Table) dismiss(name string) { t.dismissed[lower(name)], t.excluded[lower(name)] = true, true }
+
+func (t *Table) isDismissed(name string) bool { return t.dismissed[lower(name)] }
 
 // isStated reports whether the user, and not a column's name, has provided a documented column.
 func (p *plan) isStated(column string) bool {

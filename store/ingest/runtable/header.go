@@ -130,7 +130,7 @@ func defaultUnit(unit string) bool {
 }
 
 // recognise assigns unused columns to the documented columns that nothing else provides.
-func (p *plan) recognise(excluded []string) {
+func (p *plan) recognise(excluded columnSet) {
 	keys := make(map[string]string, len(p.ignored))
 	for _, name := range p.ignored {
 		keys[name] = delimited.Key(name)
@@ -138,7 +138,7 @@ func (p *plan) recognise(excluded []string) {
 	for _, a := range aliases() {
 		p.ignored = slices.DeleteFunc(p.ignored, func(name string) bool {
 			unit, ok := a.match(keys[name])
-			if !ok || slices.Contains(excluded, name) || unit == unitEnd && !p.provides("start") {
+			if !ok || excluded[name] || unit == unitEnd && !p.provides("start") {
 				return false
 			}
 			if unit == unitEnd && p.endAt == absent {

@@ -37,7 +37,7 @@ func (t *Table) completeLabels(named *plan, records [][]string, models *guess.Co
 
 	hasJob := named.provides("job")
 	if name, inFile := named.nameOf("job"); inFile && !named.isStated("job") && named.dump == nil && t.namesEachSize(named, records) {
-		t.excluded, t.account.Unusable = append(t.excluded, name), append(t.account.Unusable, name)
+		t.excluded[name], t.account.Unusable = true, append(t.account.Unusable, name)
 		hasJob, t.account.Unconfirmed = named.constants["job"] != "", true
 	}
 	if hasJob {
@@ -77,7 +77,7 @@ func isLabel(cell string) bool {
 // replaceColumn gives all rows the user's value for a documented column, or else a substitute.
 func (t *Table) replaceColumn(named *plan, column, substitute string) {
 	if name, inFile := named.nameOf(column); inFile {
-		t.excluded, t.account.Unusable = append(t.excluded, name), append(t.account.Unusable, name)
+		t.excluded[name], t.account.Unusable = true, append(t.account.Unusable, name)
 	}
 	if t.opts.Defaults[column] == "" {
 		t.opts.Defaults[column], t.account.Missing = substitute, append(t.account.Missing, column)
@@ -141,12 +141,12 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 		unit = heading.GPUs
 	}
 	if name, inFile := named.nameOf("machine_type"); inFile { // it is usable once the user names its infrastructure
-		t.excluded = append(t.excluded, name)
+		t.excluded[name] = true
 	} else {
 		t.account.Missing = append(t.account.Missing, "machine_type")
 	}
 	if name, inFile := named.nameOf("infrastructure"); inFile {
-		t.excluded = append(t.excluded, name)
+		t.excluded[name] = true
 	}
 	t.opts.Defaults["infrastructure"], t.opts.Defaults["machine_type"] = model.Unlabelled, t.standInFor(unit)
 }

@@ -176,7 +176,9 @@ func (t *Table) useLlamaBench(header []string, s *sample) {
 			ignored = append(ignored, inFile(name))
 		}
 	}
-	t.opts.Ignore, t.excluded = slices.Concat(t.opts.Ignore, ignored), append(t.excluded, ignored...)
+	for _, name := range ignored {
+		t.dismiss(name)
+	}
 	for i, name := range r.Series {
 		r.Series[i] = inFile(name)
 	}

@@ -69,7 +69,7 @@ func (p *plan) planNodes(header []string, opts Options) error {
 		return nil
 	}
 	if !p.provides("nodes") {
-		p.inferCount(c, header, opts.Ignore)
+		p.inferCount(c, header, opts.excluded)
 		return nil
 	}
 	i, inFile := p.at["nodes"]
@@ -88,10 +88,10 @@ func (p *plan) planNodes(header []string, opts Options) error {
 }
 
 // inferCount uses the first count that the table has of cores, GPUs and ranks.
-func (p *plan) inferCount(c *countColumn, header, excluded []string) {
+func (p *plan) inferCount(c *countColumn, header []string, excluded columnSet) {
 	find := func(unitOf func(string) heading.Unit, unit heading.Unit) int {
 		return slices.IndexFunc(header, func(name string) bool {
-			return unitOf(name) == unit && !slices.Contains(excluded, lower(name))
+			return unitOf(name) == unit && !excluded[lower(name)]
 		})
 	}
 	if find(heading.CountOf, heading.Machines) != absent {

@@ -73,7 +73,7 @@ func (t *Table) reviewOutcomes(p *plan, s *sample) {
 	for _, name := range withoutStates.ignored {
 		c := stateColumn{name: name, at: p.raw[name], ofSteps: delimited.Key(name) == stepsExitKey}
 		ofStates := !userHasChosen && s.holdsOutcomes(c.at) && s.mayHideFailures(&withoutStates, c.at)
-		isIgnored := slices.Contains(t.excluded, name)
+		isIgnored := t.excluded[name]
 		c.overrules = !isIgnored && (c.ofSteps || ofStates && namesOwnState(name, s.column(c.at)))
 		switch {
 		case c.overrules:

@@ -57,7 +57,7 @@ func Columns() []Column {
 		Column{"auto_named", false, "true if the job's labels were inferred, so that it needs approval before publishing"},
 		Column{"search_trial", false, "true if the run was a trial of a search, and so not the job's size in production"},
 		Column{"search_study", false, "the goal and sizes of the trial's scaling study, which a site's user thus moves to the site"},
-		Column{"job_later_versions", false, "the versions of the job that began after the run, as karasu export writes them"},
+		Column{"job_later_versions", false, "versions of the job that began after the run, as karasu export writes them"},
 		Column{"job_retracted", false, "true if the job must not be published"},
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
 		Column{timeLimitColumn, false, "the time limit that the run had in Slurm, in seconds"},
@@ -145,14 +145,14 @@ func newPlan(header []string, opts Options, presets []*Mapping) (*plan, error) {
 	if err := p.planNodes(header, opts); err != nil {
 		return nil, err
 	}
-	p.useGlueColumns(p.names, opts.Ignore)
-	if err := p.inferRate(header, opts.Ignore); err != nil {
+	p.useGlueColumns(p.names, opts.excluded)
+	if err := p.inferRate(header, opts.excluded); err != nil {
 		return nil, err
 	}
 	if err := p.planRate(opts.Reading.withRateInName(header), m, opts); err != nil {
 		return nil, err
 	}
-	p.planUnitColumn(header, opts.Ignore)
+	p.planUnitColumn(header, opts.excluded)
 	return p, p.complete(header, p.names)
 }
 
@@ -199,11 +199,12 @@ func matchColumns(header []string, opts Options, presets []*Mapping) (*plan, *Ma
 	if strings.Contains(opts.Name, ".") {
 		p.file = stem(opts.Name)
 	}
-	if err := p.place(names, given, m, slices.Concat(opts.Ignore, superseded)); err != nil {
+	isExcluded := func(name string) bool { return opts.excluded[name] || slices.Contains(superseded, name) }
+	if err := p.place(names, given, m, isExcluded); err != nil {
 		return nil, nil, err
 	}
 	p.mapped = slices.AppendSeq(slices.Collect(maps.Values(given)), maps.Keys(m.Columns))
-	p.recognise(opts.Ignore)
+	p.recognise(opts.excluded)
 	p.applyReading(opts.Reading, names)
 	p.planDump(opts)
 	return p, m, nil
@@ -261,7 +262,7 @@ func choose(names []string, opts Options, presets []*Mapping) (*Mapping, error) 
 
 // place finds the position of every column. What the user gave goes before what the
 // mapping says, which goes before a column's own name.
-func (p *plan) place(names []string, given map[string]string, m *Mapping, excluded []string) error {
+func (p *plan) place(names []string, given map[string]string, m *Mapping, isExcluded func(name string) bool) error {
 	taken := slices.Collect(maps.Values(given))
 	asked := make(map[string]bool)
 	for _, r := range m.Rows {
@@ -296,7 +297,7 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping, exclud
 			uses = []string{ours}
 			p.applyUnitInName(name, ours)
 		}
-		if len(uses) == 0 && documented(name) && !slices.Contains(excluded, name) {
+		if len(uses) == 0 && documented(name) && !isExcluded(name) {
 			uses = []string{name}
 		}
 		isLimit := name == sacctLimitKey && isSacctHeader(names)

@@ -12,8 +12,11 @@ import (
 
 // prepare plans the table from its header and its first rows.
 func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
+	if t.excluded == nil { // the files of a folder share them
+		t.dismissed, t.excluded = columnSet{}, columnSet{}
+	}
 	for _, name := range t.opts.Ignore {
-		t.excluded = append(t.excluded, lower(name))
+		t.dismiss(name)
 	}
 	if r := &t.opts.Reading; r.Size != "" && r.SizeUnit == "" {
 		r.SizeUnit = lower(string(r.unit()))
@@ -110,7 +113,7 @@ func (t *Table) plan(in *partitioned) (*plan, error) {
 
 func (t *Table) planOptions() Options {
 	opts := t.opts
-	opts.Ignore = t.excluded
+	opts.excluded = t.excluded
 	return opts
 }
 

@@ -40,7 +40,7 @@ type rateColumn struct {
 }
 
 // inferRate takes the runtimes from a table's only rate, if nothing else provides them.
-func (p *plan) inferRate(header, excluded []string) error {
+func (p *plan) inferRate(header []string, excluded columnSet) error {
 	if p.provides("runtime_s") {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (p *plan) inferRate(header, excluded []string) error {
 		spelled := header[p.raw[name]]
 		rate, _ := heading.RateOf(spelled)
 		switch {
-		case slices.Contains(excluded, name), !heading.MeasuresProgress(spelled):
+		case excluded[name], !heading.MeasuresProgress(spelled):
 		case rate.GivesSeconds():
 			usable = append(usable, spelled)
 		default:

@@ -195,7 +195,7 @@ func (p *plan) planSize(header []string, opts Options) error {
 		count, isCount := heading.SizeOf(name)
 		c.besideNodes = c.besideNodes || isCount && count == heading.Count{Unit: heading.Nodes}
 		switch {
-		case slices.Contains(p.sizeFactors, at), slices.Contains(opts.Ignore, lower(name)):
+		case slices.Contains(p.sizeFactors, at), opts.excluded[lower(name)]:
 		case heading.PerNodeOf(name) == unit:
 			c.perNodeAt, p.fallbacks = at, append(p.fallbacks, at)
 		case unit == heading.Ranks && heading.CountOf(name) == heading.Threads:

@@ -107,17 +107,17 @@ func (t *Table) dropFalseAliases(p *plan, s *sample) bool {
 			continue // unknown codes in a status column must not count as ok
 		}
 		if guessed && !slices.ContainsFunc(s.column(p.at[column]), fits) && len(s.column(p.at[column])) > 0 {
-			t.excluded = append(t.excluded, name)
+			t.excluded[name] = true
 		}
 	}
 	if p.units["start"] == unitDate && !p.allStarts(s.column(p.at["start"])) {
-		t.excluded = append(t.excluded, p.guessed["start"])
+		t.excluded[p.guessed["start"]] = true
 	}
 	if p.units["outcome"] == unitFailure && slices.ContainsFunc(s.column(p.at["outcome"]), isCount) {
-		t.excluded = append(t.excluded, p.guessed["outcome"]) // such as failed tasks
+		t.excluded[p.guessed["outcome"]] = true // such as failed tasks
 	}
 	if p.units["runtime_s"] == unitRequired && p.endAt != absent && areBareNumbers(s.column(p.at["runtime_s"])) {
-		t.excluded = append(t.excluded, p.guessed["runtime_s"]) // the end time needs no unit
+		t.excluded[p.guessed["runtime_s"]] = true // the end time needs no unit
 		t.unitlessDurations = p.guessed["runtime_s"]
 	}
 	return len(t.excluded) > before

@@ -20,7 +20,7 @@ type unitColumn struct {
 }
 
 // findUnitColumn returns the unused column that best fits a column of times, or nil. A unit in the name of the times takes precedence.
-func (p *plan) findUnitColumn(header []string, timeAt int, dismissed []string) *unitColumn {
+func (p *plan) findUnitColumn(header []string, timeAt int, dismissed columnSet) *unitColumn {
 	timeName := strings.TrimSpace(header[timeAt])
 	if timeUnitOf(timeName) != "" {
 		return nil
@@ -29,7 +29,7 @@ func (p *plan) findUnitColumn(header []string, timeAt int, dismissed []string) *
 		for _, name := range p.ignored {
 			at := p.raw[name]
 			namesUnit := strings.TrimSuffix(heading.Spaced(header[at]), "s") == subject+"unit"
-			if namesUnit && !slices.Contains(dismissed, name) {
+			if namesUnit && !dismissed[name] {
 				return &unitColumn{name: name, timeName: timeName, at: at, isBare: subject == ""}
 			}
 		}
@@ -38,7 +38,7 @@ func (p *plan) findUnitColumn(header []string, timeAt int, dismissed []string) *
 }
 
 // planUnitColumn looks for a column of units if nothing else states the unit of the times.
-func (p *plan) planUnitColumn(header, dismissed []string) {
+func (p *plan) planUnitColumn(header []string, dismissed columnSet) {
 	at, inFile := p.at["runtime_s"]
 	lacksUnit := p.units["runtime_s"] == "" || p.units["runtime_s"] == unitRequired
 	if !inFile || !lacksUnit || p.rate != nil {
