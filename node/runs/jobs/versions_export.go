@@ -17,11 +17,26 @@ import (
 )
 
 // LaterVersions returns a function that gives the [karasuv1.Run.LaterVersions] of one of the job's runs, or "".
+// An import joins the versions of all rows, so a row leaves out those that another row states as its next one. It always has the
+// newest, which decides what counts, so that an export from which rows were removed revives no earlier version.
 func (j Job) LaterVersions() func(*model.Run) (string, error) {
 	timelineOf := j.timelines()
+	after := func(r *model.Run) timeline {
+		own := timelineOf(r)
+		return own[len(own.before(r)):]
+	}
+	isNextOfSomeRun := map[*karasuv1.StoredVersion]bool{}
+	for i := range j.Runs {
+		if starts := after(&j.Runs[i]); len(starts) > 0 {
+			isNextOfSomeRun[starts[0]] = true
+		}
+	}
 	return func(r *model.Run) (string, error) {
-		own, later := timelineOf(r), new(karasuv1.ExportedJob)
-		for _, start := range own[len(own.before(r)):] {
+		starts, later := after(r), new(karasuv1.ExportedJob)
+		for i, start := range starts {
+			if isBetween := i > 0 && i < len(starts)-1; isBetween && isNextOfSomeRun[start] && !private.IsShared(r, start) {
+				continue
+			}
 			version := &karasuv1.ExportedVersion{StartUnixMillis: start.GetStartUnixMillis(), Reason: start.GetReason(), ResumesUnixMillis: start.ResumesUnixMillis}
 			// An import takes the labels from the row, unless the version also covers other datasets.
 			if dataset := start.GetWorkload().GetDataset(); dataset != r.Workload.WholeRun().Dataset {
