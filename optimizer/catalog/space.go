@@ -226,11 +226,24 @@ func (c *Catalog) onlyOverrides(own, cloud string) bool {
 	return true
 }
 
+// TooManyTypesError means that an infrastructure has more machine types than fit in its default space.
+type TooManyTypesError struct {
+	Infrastructure string
+	Types          int
+}
+
+func (e TooManyTypesError) Error() string {
+	return fmt.Sprintf("%s has %d machine types, which are too many to consider all; select some with --machine-types", e.Infrastructure, e.Types)
+}
+
+// Unwrap marks the error as one of the request.
+func (TooManyTypesError) Unwrap() error { return model.ErrInvalid }
+
 // DefaultSpace returns a sensible set of candidates for an infrastructure:
 // [Catalog.DefaultMachineTypes] at their [MachineType.ScaleOuts], or the smallest
 // where a machine type has none; at most [MaxDefaultSpace]. The user's own cluster has all [DefaultScaleOuts].
 // For AWS and GCP that is 9 machine types and 90 configurations without accelerators. An infrastructure
-// with more machine types than fit is an error that asks for a choice.
+// with more machine types than fit is a [TooManyTypesError].
 func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, error) {
 	machines, err := c.DefaultMachineTypes(infrastructure, need)
 	if err != nil {
@@ -266,8 +279,7 @@ func (c *Catalog) DefaultSpace(infrastructure string, need Need) ([]Choice, erro
 			return out, nil
 		}
 		if len(scaleOuts) < 4 {
-			return nil, fmt.Errorf("%s has %d machine types, too many to try all: select some (at most %d sizes by default): %w",
-				infrastructure, len(machines), MaxDefaultSpace, model.ErrInvalid)
+			return nil, TooManyTypesError{infrastructure, len(machines)}
 		}
 		if rentsGPUs := need.Accelerators && !c.Private(infrastructure); rentsGPUs { // most such jobs need only a few nodes
 			scaleOuts = scaleOuts[:len(scaleOuts)-1]

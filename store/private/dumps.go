@@ -241,15 +241,14 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 			shapes.add(&r.after, 1)
 		}
 	}
-	sizes, err := d.sizesOf(j.job, shapes, unsized...)
-	if err != nil {
+	if err := d.giveSizes(j.job, shapes, unsized); err != nil {
 		return err
 	}
 	for _, r := range unsized {
-		r.Configuration = cmp.Or(sizes[allocation.ShapeOf(r)], r.Configuration)
 		shapes.add(r, 1)
 	}
-	if sizes, err = d.sizesOf(j.job, shapes); err != nil {
+	sizes, err := d.sizesOf(j.job, shapes)
+	if err != nil {
 		return err
 	}
 	j.shapes, j.changesUnit = shapes, changesUnit(sizes)
@@ -258,16 +257,25 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	for i := range corrections {
 		contradicting[i] = &corrections[i].Row
 	}
-	if sizes, err = d.sizesOf(j.job, shapes, contradicting...); err != nil {
+	if err := d.giveSizes(j.job, shapes, contradicting); err != nil {
 		return err
-	}
-	for _, r := range contradicting {
-		r.Configuration = sizes[allocation.ShapeOf(r)]
 	}
 
 	// The first runs that get an allocation may end a doubt that the user has never answered.
 	if mayRedrawCurve := j.changesUnit || shapes.someLackAllocation(); adopts && !hadAllocations && mayRedrawCurve {
 		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
+	}
+	return err
+}
+
+// giveSizes gives some runs the sizes that they would have beside a job's shapes.
+func (d *DB) giveSizes(job string, shapes shapeCounts, runs []*model.Run) error {
+	if len(runs) == 0 {
+		return nil
+	}
+	sizes, err := d.sizesOf(job, shapes, runs...)
+	for _, r := range runs {
+		r.Configuration = cmp.Or(sizes[allocation.ShapeOf(r)], r.Configuration)
 	}
 	return err
 }
