@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/karasu-project/karasu/model"
@@ -56,8 +57,21 @@ func (d Distribution) Median() float64 { return math.Exp(d.LogMedian) }
 // Quantile returns the runtime in seconds that a run stays below with probability
 // p, which must be above 0 and below 1.
 func (d Distribution) Quantile(p float64) float64 {
-	t := distuv.StudentsT{Mu: 0, Sigma: 1, Nu: d.Freedom}.Quantile(p)
-	return math.Exp(possible(d.LogMedian + d.Scale*t))
+	return math.Exp(possible(d.LogMedian + d.Scale*studentQuantile(d.Freedom, p)))
+}
+
+// studentQuantiles keeps the latest results of [studentQuantile]. Each takes longer than the prediction that it
+// belongs to, and the predictions for one job share a few degrees of freedom.
+var studentQuantiles, _ = lru.New[[2]float64, float64](256) // it fails only for a size below 1
+
+func studentQuantile(freedom, p float64) float64 {
+	key := [2]float64{freedom, p}
+	t, isKnown := studentQuantiles.Get(key)
+	if !isKnown {
+		t = distuv.StudentsT{Mu: 0, Sigma: 1, Nu: freedom}.Quantile(p)
+		studentQuantiles.Add(key, t)
+	}
+	return t
 }
 
 // Interval returns the central interval in seconds that holds a run with the given

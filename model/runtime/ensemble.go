@@ -293,21 +293,22 @@ type Opinion struct {
 	Median float64
 }
 
-// Opinions returns those of the members of the ensemble at a scale-out, in its order.
-// Shares add up to 1.
-func (p *EnsemblePredictor) Opinions(scaleOut int) ([]Opinion, error) {
+// Poll is [EnsemblePredictor.Predict] with the opinion of each member, in the ensemble's order.
+// Their shares add up to 1.
+func (p *EnsemblePredictor) Poll(scaleOut int) (Distribution, []Opinion, error) {
 	voices, err := p.voices(scaleOut)
 	if err != nil {
-		return nil, err
+		return Distribution{}, nil, err
 	}
-	out := make([]Opinion, p.total)
-	for i := range out {
-		out[i].Median = math.NaN()
+	opinions := make([]Opinion, p.total)
+	for i := range opinions {
+		opinions[i].Median = math.NaN()
 	}
 	for _, v := range voices {
-		out[v.index] = Opinion{v.weight, v.LogMedian}
+		opinions[v.index] = Opinion{v.weight, v.LogMedian}
 	}
-	return out, nil
+	d, err := p.combine(voices)
+	return d, opinions, err
 }
 
 // Predict implements [Predictor]: the weighted median of the members' medians, with
@@ -317,6 +318,11 @@ func (p *EnsemblePredictor) Predict(scaleOut int) (Distribution, error) {
 	if err != nil {
 		return Distribution{}, err
 	}
+	return p.combine(voices)
+}
+
+// combine may reorder the voices.
+func (p *EnsemblePredictor) combine(voices []voice) (Distribution, error) {
 	if p.anchored {
 		voices = bounded(voices)
 	}

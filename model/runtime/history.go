@@ -34,63 +34,24 @@ func (s Skipped) Total() int {
 // optional where the runs of some context lack it. The order is that of the contexts,
 // whatever the order of the runs; the runs of one context keep theirs.
 func Histories(runs []model.Run, lookup Lookup) ([]History, Skipped) {
-	var skipped Skipped
-	groups := make(map[string]*History)
-	for _, r := range runs {
-		if r.Workload.IsPerUnit() { // it is not a run, so it is not counted as skipped either
-			continue
-		}
-		if r.Outcome != model.OK {
-			skipped.Incomplete++
-			continue
-		}
-		w, machine := r.Workload, r.Configuration.MachineType
-		resources, known := lookup(w.Infrastructure, machine)
-		if !known {
-			if skipped.Machines == nil {
-				skipped.Machines = make(map[string]int)
-			}
-			skipped.Machines[w.Infrastructure+"/"+machine]++
-			continue
-		}
-		key := w.Infrastructure + "\x00" + machine + "\x00" + model.Argument{Number: w.InputBytes}.Value() + "\x00" + w.Arguments.Key()
-		h := groups[key]
-		if h == nil {
-			h = &History{Context: ContextOf(w, machine, resources)}
-			groups[key] = h
-		}
-		h.Runs = append(h.Runs, Observation{r.Configuration.ScaleOut, r.RuntimeSeconds})
-	}
-	out := make([]History, 0, len(groups))
-	for _, h := range groups {
-		out = append(out, *h)
-	}
-	slices.SortFunc(out, func(a, b History) int { return a.Context.compare(&b.Context) })
-	markOptional(out)
-	spellMixed(out)
-	return out, skipped
-}
-
-// spellMixed makes arguments that are text in some context text in all: of what kind an
-// argument is must not depend on which context is left out.
-func spellMixed(history []History) {
-	texts := TextArguments(history)
-	for i := range history {
-		history[i].Context = history[i].Context.Spelled(texts)
-	}
+	return Group(runs, lookup).Histories(func(int) bool { return true }, len(runs))
 }
 
 // TextArguments lists the arguments that are text in some context.
 func TextArguments(history []History) map[string]bool {
 	texts := make(map[string]bool)
-	for _, h := range history {
-		for _, a := range h.Context.Arguments {
-			if a.Text != "" {
-				texts[a.Name] = true
-			}
-		}
+	for i := range history {
+		history[i].Context.addTexts(texts)
 	}
 	return texts
+}
+
+func (c *Context) addTexts(texts map[string]bool) {
+	for _, a := range c.Arguments {
+		if a.Text != "" {
+			texts[a.Name] = true
+		}
+	}
 }
 
 // Spelled returns the context with the numbers of some arguments as text.
@@ -124,28 +85,12 @@ func (c *Context) compare(o *Context) int {
 		}))
 }
 
-// markOptional marks the arguments that some context lacks.
-func markOptional(history []History) {
-	contexts := make(map[string]int)
-	for _, h := range history {
-		for _, a := range h.Context.Arguments {
-			contexts[a.Name]++
-		}
-	}
-	for _, h := range history {
-		for i := range h.Context.Arguments {
-			a := &h.Context.Arguments[i]
-			a.Optional = contexts[a.Name] < len(history)
-		}
-	}
-}
-
 // Thin keeps at most so many contexts of a history, spread evenly over its order.
-func Thin(history []History, contexts int) []History {
+func Thin[T any](history []T, contexts int) []T {
 	if len(history) <= contexts {
 		return history
 	}
-	out := make([]History, 0, contexts)
+	out := make([]T, 0, contexts)
 	for i := range contexts {
 		out = append(out, history[i*len(history)/contexts])
 	}

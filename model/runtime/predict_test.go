@@ -132,7 +132,7 @@ func TestEnsemble(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			opinions, err := p.(*EnsemblePredictor).Opinions(6)
+			_, opinions, err := p.(*EnsemblePredictor).Poll(6)
 			if err != nil {
 				t.Fatal(err)
 			}

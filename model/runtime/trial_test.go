@@ -18,7 +18,7 @@ func TestAnchoredEnsemble(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		opinions, err := p.(*EnsemblePredictor).Opinions(6)
+		_, opinions, err := p.(*EnsemblePredictor).Poll(6)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestAnchoredEnsemble(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o, err := p.(*EnsemblePredictor).Opinions(6); err != nil || o[1].Share > 1e-9 {
+	if _, o, err := p.(*EnsemblePredictor).Poll(6); err != nil || o[1].Share > 1e-9 {
 		t.Errorf("%v, %v", o, err)
 	}
 }

@@ -150,7 +150,7 @@ func New(o Options) (*Advisor, error) {
 	a.judge = jobs.Judge{Loader: a.jobs, Catalog: o.Catalog, Labels: o.Labels}
 	a.models = prediction.New(prediction.Sources{
 		Organisation: o.Organisation, Catalog: o.Catalog, Lookup: o.Lookup,
-		Runs: a.historyRuns, Subscribe: o.Runs.Subscribe, PeerModels: a.peersRuntimeModels,
+		Runs: a.historyRuns, Revision: a.ModelRevision, PeerModels: a.peersRuntimeModels,
 	})
 	running, stop := context.WithCancel(context.Background())
 	a.stopBackground = stop

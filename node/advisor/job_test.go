@@ -237,10 +237,3 @@ func TestMistypedNamesListSimilarOnes(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkPredictJobInFleet(b *testing.B) {
-	f := withJobs(b, jobreplay.Fleets(300, 1)[0].Jobs...)
-	for i := 0; b.Loop(); i++ {
-		succeeded(f.Predict(b.Context(), &karasuv1.PredictRequest{Target: &karasuv1.PredictionTarget{Job: fmt.Sprint("job", i%300)}}))
-	}
-}

@@ -141,7 +141,7 @@ func TestAMeasuredJobFollowsItsTargetThroughChanges(t *testing.T) {
 			t.Parallel()
 			curves := programs[int(seed)%len(programs)]
 			l := newMeasuredLife(t, rand.New(rand.NewPCG(seed, 8)), curves)
-			if _, result, _ := l.Searched(t.Context(), "new"); result == nil {
+			if found, _ := l.Searched(t.Context(), "new"); found.Size == nil {
 				return // the search has said that it found no size
 			}
 			l.checkNights(t)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/node/advisor/searches"
+	"github.com/karasu-project/karasu/node/advisor/versions"
 	"github.com/karasu-project/karasu/node/base/users"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
@@ -50,10 +51,10 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 		return nil, err
 	}
 	open, _ := e.throughGate(listed.all)
-	p := &search.Problem{Candidates: open}
-	known := &search.Evaluation{Incumbent: candidateIndex(p, t.Result.Size)}
+	p := e.problemOf(open)
+	known := a.storedResult(t, e, p)
 	var scaling *karasuv1.Scaling
-	if needsForecasts := e.confidence() > 0 || e.goal.IsStudy() || t.Result.Basis != searches.BasisOf(t.runs); needsForecasts {
+	if known == nil {
 		ev, err := a.evaluateSearch(ctx, t)
 		if err != nil {
 			return nil, err
@@ -75,4 +76,35 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 		state.Incumbent = option{Candidate: p.Candidates[known.Incumbent]}.message()
 	}
 	return state, nil
+}
+
+// storedResult returns a search's stored result as the incumbent of a problem, or nil if the search has to be evaluated.
+// The result stands until the job's runs show something new. If it needs a probability of meeting the limits, every run
+// may change that, so the job's own forecasts of its tried sizes must confirm it. That takes a small part of an
+// evaluation, which also forecasts the untried sizes and consults other jobs.
+func (a *Advisor) storedResult(t *session, e *evidence, p *search.Problem) *search.Evaluation {
+	if e.goal.IsStudy() || t.Result.Basis != searches.BasisOf(t.runs) {
+		return nil
+	}
+	known := &search.Evaluation{Incumbent: candidateIndex(p, t.Result.Size)}
+	if p.Confidence == 0 {
+		return known
+	}
+	isBusy := len(t.Claims)+len(t.RepeatClaims) > 0 || t.Remeasurement() != nil || t.CheckOutcome() == versions.Pending
+	if isBusy || !e.forecastByEngine() || a.hasOtherRates(t) {
+		return nil
+	}
+	tried := *p
+	tried.Candidates = slices.DeleteFunc(slices.Clone(p.Candidates), func(c search.Candidate) bool { return len(e.job.On(c.Configuration)) == 0 })
+	known.Predictions = make([]search.Prediction, len(p.Candidates))
+	for i, forecast := range e.job.Predictions(&tried) {
+		known.Predictions[candidateIndex(p, tried.Candidates[i].Configuration)] = forecast
+	}
+	_, isAnswer := e.answers(p, known)[t.Result.Size]
+	// Outside production, the search's method chooses among the answers, and it has done so for the stored result.
+	keepsAnyAnswer := t.Result.Stopped || !e.job.InProduction()
+	if isAnswer && keepsAnyAnswer || e.incumbent(p, known, known.Predictions) == known.Incumbent {
+		return known
+	}
+	return nil
 }

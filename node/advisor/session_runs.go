@@ -48,9 +48,11 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 		t.whole = t.whole.WithUnchecked()
 	}
 	stored := t.whole.WithoutEarlierVersions()
-	byID, reported := make(map[string]*model.Run, len(stored)), map[string]bool{}
-	for i := range stored {
-		byID[stored[i].ID()] = &stored[i]
+	byID, reported := map[string]*model.Run{}, map[string]bool{}
+	if len(t.Reports) > 0 { // an ID is slow to compute, and a job may have thousands of runs
+		for i := range stored {
+			byID[stored[i].ID()] = &stored[i]
+		}
 	}
 	// The store's version of a report is authoritative: an import may have replaced it.
 	var reports []model.Run
@@ -62,7 +64,7 @@ func (a *Advisor) resume(ctx context.Context, s *karasuv1.Search) (*session, err
 			reports = append(reports, r) // older than the runs that were read
 		}
 	}
-	imported := slices.DeleteFunc(t.whole.RunsOf(t.workload), func(r model.Run) bool { return reported[r.ID()] })
+	imported := slices.DeleteFunc(t.whole.RunsOf(t.workload), func(r model.Run) bool { return len(reported) > 0 && reported[r.ID()] })
 	t.older = imported[:max(len(imported)-maxSteps, 0)]
 	t.Reports, t.runs = reports, slices.Concat(imported[len(t.older):], reports)
 	slices.SortStableFunc(t.runs, func(x, y model.Run) int { return x.Start.Compare(y.Start) })

@@ -164,7 +164,7 @@ func (m *Migrator) storeResults(ctx context.Context) error {
 	}
 	hasResult := func(s *karasuv1.Search) bool { return s.GetResult().GetBasis() != "" }
 	return forEach(ctx, m, slices.DeleteFunc(all, hasResult), func(s *karasuv1.Search) error {
-		_, _, err := m.services.Advisor.Searched(ctx, jobOf(s))
+		_, err := m.services.Advisor.Searched(ctx, jobOf(s))
 		return m.tolerate(ctx, jobOf(s), err)
 	})
 }

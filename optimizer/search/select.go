@@ -106,15 +106,24 @@ func rankRuns(observed []Observation) (own []rankedRuns) {
 		own[i].seconds = append(own[i].seconds, o.RuntimeSeconds)
 	}
 	for i, r := range own {
+		slices.Sort(r.seconds)
 		for j := range i {
-			for _, a := range r.seconds {
-				for _, b := range own[j].seconds {
-					r.slower[j] += cmp.Compare(a, b)
-				}
-			}
+			r.slower[j] = pairsAbove(r.seconds, own[j].seconds) - pairsAbove(own[j].seconds, r.seconds)
 		}
 	}
 	return own
+}
+
+// pairsAbove counts the pairs in which the value from a exceeds that from b. Both must be sorted.
+func pairsAbove(a, b []float64) (pairs int) {
+	below := 0
+	for _, value := range a {
+		for below < len(b) && b[below] < value {
+			below++
+		}
+		pairs += below
+	}
+	return pairs
 }
 
 // rankCorrelation is Kendall's tau between the target's runtimes and the support's

@@ -178,6 +178,11 @@ func (a *Assessment) Within(limits goal.Limits) *Assessment {
 // UsesOwnJobs reports whether the organisation's other jobs inform the job.
 func (a *Assessment) UsesOwnJobs() bool { return a.forecasts.UsesOwnJobs() }
 
+// MayUseGeneral reports whether the forecasts may depend on the general model, and so on every job of the program.
+func (a *Assessment) MayUseGeneral() bool {
+	return a.forecasts.MayUseGeneral() && !a.CoarselyLabelled()
+}
+
 // Organisations counts the other organisations whose records inform the job.
 func (a *Assessment) Organisations() int { return a.forecasts.Organisations() }
 

@@ -89,9 +89,8 @@ type rows struct {
 	// noise has the variance of each row of a model that came as weights; nil says
 	// that repeats decide.
 	noise []float64
-	// pairs and terms, unless nil, keep those of the last covariance for its gradient.
-	pairs []pair
-	terms []terms
+	// fit is nil unless constants are fitted to the rows.
+	fit *fitState
 }
 
 // variance of the noise of row i.
@@ -126,27 +125,53 @@ func (r *rows) nodes(q float64) []node {
 	return n
 }
 
+// fitState is what one covariance leaves for its gradient, and for the covariance under the next constants.
+type fitState struct {
+	// pairs has the lower triangle of the contexts, and terms that of the rows, block by block.
+	pairs []pair
+	terms []terms
+}
+
+func newFitState(r *rows) *fitState {
+	n, c := len(r.x), len(r.contexts)
+	s := &fitState{pairs: make([]pair, 0, c*(c+1)/2), terms: make([]terms, n*(n+1)/2)}
+	for a := range r.contexts {
+		for b := range a + 1 {
+			s.pairs = append(s.pairs, newPair(r.contexts[a], r.contexts[b], r.encoder.sizeRange()))
+		}
+	}
+	return s
+}
+
 // covariance returns the n x n covariance with noise, lower triangle.
 func (r *rows) covariance(p *Params) []float64 {
 	n, k, nodes := len(r.x), p.squares(), r.nodes(p[exponent])
 	out := make([]float64, n*n)
-	r.pairs, r.terms = r.pairs[:0], r.terms[:0]
 	var gaps gapCache
-	var t terms
+	var onlyPair pair
+	var onlyTerms terms
+	entry := 0
 	for a := range r.contexts {
 		for b := range a + 1 {
-			d := k.pair(r.contexts[a], r.contexts[b], r.encoder.sizeRange())
+			d := &onlyPair
+			if r.fit != nil {
+				d = &r.fit.pairs[a*(a+1)/2+b]
+			} else {
+				onlyPair = newPair(r.contexts[a], r.contexts[b], r.encoder.sizeRange())
+			}
+			k.weigh(d, r.contexts[a], r.contexts[b])
 			for i := r.start[a]; i < r.start[a+1]; i++ {
 				for j := r.start[b]; j < r.start[b+1] && j <= i; j++ {
-					t.gap = *gaps.get(k, &nodes[i], &nodes[j])
-					out[i*n+j] = k.evaluate(&t, &d, &nodes[i], &nodes[j])
-					if r.terms != nil {
-						r.terms = append(r.terms, t)
+					t := &onlyTerms
+					if r.fit != nil {
+						t = &r.fit.terms[entry]
+					} else {
+						onlyTerms.decay = 0
 					}
+					t.gap = *gaps.get(k, &nodes[i], &nodes[j])
+					out[i*n+j] = k.evaluate(t, d, &nodes[i], &nodes[j])
+					entry++
 				}
-			}
-			if r.pairs != nil {
-				r.pairs = append(r.pairs, d)
 			}
 		}
 	}

@@ -22,8 +22,8 @@ const (
 func (r *rows) posterior(p *Params, gradient *Params) float64 {
 	n := len(r.x)
 	*gradient = Params{}
-	if c := len(r.contexts); r.terms == nil {
-		r.pairs, r.terms = make([]pair, 0, c*(c+1)/2), make([]terms, 0, n*(n+1)/2)
+	if r.fit == nil {
+		r.fit = newFitState(r)
 	}
 	root, err := cholesky(r.covariance(p), n)
 	if err != nil {
@@ -38,10 +38,10 @@ func (r *rows) posterior(p *Params, gradient *Params) float64 {
 	backward(root, alpha)
 	inv := inverse(root)
 
-	k, nodes, next := p.squares(), r.nodes(p[exponent]), r.terms
+	k, nodes, next := p.squares(), r.nodes(p[exponent]), r.fit.terms
 	for a := range r.contexts {
 		for b := range a + 1 {
-			d := &r.pairs[a*(a+1)/2+b]
+			d := &r.fit.pairs[a*(a+1)/2+b]
 			var sum, sumZ float64
 			for i := r.start[a]; i < r.start[a+1]; i++ {
 				for j := r.start[b]; j < r.start[b+1] && j <= i; j++ {

@@ -56,20 +56,29 @@ type pair struct {
 }
 
 func (k *squares) pair(a, b *encoded, sizeRange float64) pair {
+	d := newPair(a, b, sizeRange)
+	k.weigh(&d, a, b)
+	return d
+}
+
+// argumentDistance is the difference between the values of an argument in two contexts.
+func argumentDistance(a, b *encoded, i int) float64 {
+	if a.texts[i] != b.texts[i] {
+		return 1
+	}
+	return a.args[i] - b.args[i]
+}
+
+// newPair returns the part of a pair that no constant changes.
+func newPair(a, b *encoded, sizeRange float64) pair {
 	d := pair{
 		cores: a.cores * b.cores, memory: a.memory * b.memory, size: a.size * b.size,
 		ratio: a.ratio - b.ratio,
 	}
 	for i, v := range a.args {
-		t := v - b.args[i]
-		if a.texts[i] != b.texts[i] {
-			t = 1
-		}
+		t := argumentDistance(a, b, i)
 		d.args += v * b.args[i]
 		d.data += t * t
-		m, slope := linalg.MaternAndSlope(t * t / k.v[lenArgument])
-		d.argMatern += m
-		d.argMaternLen += slope * t * t / k.v[lenArgument]
 	}
 	ds := (a.size - b.size) / sizeRange
 	d.data += ds * ds
@@ -79,8 +88,19 @@ func (k *squares) pair(a, b *encoded, sizeRange float64) pair {
 	d.sameMachine = a.machine == b.machine && a.environment == b.environment
 	d.twin = d.sameMachine && a.input == b.input
 	d.sameContext = a.id == b.id
+	return d
+}
 
+// weigh sets the part of a pair that depends on the constants.
+func (k *squares) weigh(d *pair, a, b *encoded) {
 	v := &k.v
+	d.argMatern, d.argMaternLen = 0, 0
+	for i := range a.args {
+		t := argumentDistance(a, b, i)
+		m, slope := linalg.MaternAndSlope(t * t / v[lenArgument])
+		d.argMatern += m
+		d.argMaternLen += slope * t * t / v[lenArgument]
+	}
 	d.level = levelSD*levelSD + v[sdCores]*d.cores + v[sdMemory]*d.memory + v[sdSize]*d.size +
 		v[sdArgument]*d.args + v[sdArgumentMatern]*d.argMatern
 	d.slope = v[sdZ] + v[sdSizeZ]*d.size + v[sdArgumentZ]*d.args
@@ -92,7 +112,6 @@ func (k *squares) pair(a, b *encoded, sizeRange float64) pair {
 		d.level += v[sdContextLevel]
 		d.slope += v[sdContextZ]
 	}
-	return d
 }
 
 // matern is the result of [linalg.MaternAndSlope].
@@ -136,7 +155,8 @@ func (c *gapCache) get(k *squares, a, b *node) *gap {
 type terms struct {
 	gap
 	joint, ratio matern
-	decay        float64
+	// decay does not depend on the constants. It is 0 until it is computed.
+	decay float64
 }
 
 // covariance of ln(runtime) between two scale-outs of two contexts.
@@ -149,7 +169,10 @@ func (k *squares) evaluate(t *terms, d *pair, a, b *node) float64 {
 	v := &k.v
 	dw, dr := a.w-b.w, d.ratio-t.logRatio
 	t.joint = newMatern(dw*dw/v[lenJointW] + d.data/v[lenJointData] + d.machine/v[lenJointMachine])
-	t.ratio, t.decay = newMatern(dr*dr/v[lenRatio]), math.Exp(-math.Abs(dr))
+	t.ratio = newMatern(dr * dr / v[lenRatio])
+	if t.decay == 0 {
+		t.decay = math.Exp(-math.Abs(dr))
+	}
 	c := d.level + d.slope*a.z*b.z + v[sdJoint]*t.joint.value + v[sdScaleOut]*t.scaleOut.value +
 		v[sdRatio]*t.ratio.value + v[sdRough]*d.rough*t.decay
 	var shape float64

@@ -91,8 +91,7 @@ func (a *Models) splitRuns(ctx context.Context, q BellamyQuestion) (own, others 
 		return nil, nil, err
 	}
 	if len(q.Runs) == 0 {
-		all, _, _ := a.groupRuns(runs, of)
-		for _, h := range all {
+		for _, h := range a.groupRuns(runs, of) {
 			if q.asks(h.Context) {
 				own = append(own, h)
 			} else {
@@ -106,10 +105,8 @@ func (a *Models) splitRuns(ctx context.Context, q BellamyQuestion) (own, others 
 		identities[r.Workload.Identity()] = true
 	}
 	runs = slices.DeleteFunc(runs, func(r model.Run) bool { return identities[r.Workload.Identity()] })
-	others, _, _ = a.groupRuns(runs, of)
 	latest := q.Runs[max(len(q.Runs)-job.MaxRuns, 0):]
-	own, _, _ = a.groupRuns(latest, of)
-	return own, others, nil
+	return a.groupRuns(latest, of), a.groupRuns(runs, of), nil
 }
 
 // Predictor predicts the job's runtimes on a machine type.

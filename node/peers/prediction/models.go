@@ -6,6 +6,8 @@ package prediction
 import (
 	"context"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/node/share"
@@ -24,8 +26,8 @@ type Sources struct {
 	Lookup       share.MachineLookup
 	// Runs returns the own runs of a scope's algorithm or job, or a sample of them.
 	Runs func(context.Context, Scope) ([]model.Run, error)
-	// Subscribe signals changes of the own runs; the function ends the subscription.
-	Subscribe func() (<-chan struct{}, func())
+	// Revision returns a number that changes whenever those runs may have.
+	Revision func(context.Context, Scope) (uint64, error)
 	// PeerModels returns the peers' models of a topic's program: those that fit, and the others with the reason.
 	PeerModels func(topic model.Topic, fits func(*predict.Weights) error) (usable, skipped []commons.RuntimeModel, err error)
 }
@@ -39,14 +41,13 @@ type Models struct {
 // New returns models that follow their sources until they are closed.
 func New(from Sources) *Models {
 	a := &Models{Sources: from}
-	a.own.changed, a.own.unsubscribe = from.Subscribe()
+	a.own.programs, _ = lru.New[Scope, *ownRuns](keptPrograms) // it fails only for a size below 1
 	a.own.running, a.own.stop = context.WithCancel(context.Background())
 	return a
 }
 
-// Close ends the subscription and the fits that are running.
+// Close ends the fits that are running.
 func (a *Models) Close() {
-	a.own.unsubscribe()
 	a.own.stop()
 	a.own.background.Wait()
 }

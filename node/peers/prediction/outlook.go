@@ -140,7 +140,7 @@ type view struct {
 
 // Predict implements [predict.Predictor] and counts what it rests on.
 func (v *view) Predict(scaleOut int) (predict.Distribution, error) {
-	opinions, err := v.Opinions(scaleOut)
+	d, opinions, err := v.Poll(scaleOut)
 	if err != nil {
 		return predict.Distribution{}, err
 	}
@@ -157,7 +157,7 @@ func (v *view) Predict(scaleOut int) (predict.Distribution, error) {
 	for k, i := range v.peers {
 		t.peers[i] += opinions[k].Share
 	}
-	return v.EnsemblePredictor.Predict(scaleOut)
+	return d, nil
 }
 
 // Predictor predicts the job's runtimes on a machine type. Errors wrap

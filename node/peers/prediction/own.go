@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"github.com/karasu-project/karasu/model"
 	predict "github.com/karasu-project/karasu/model/runtime"
 	"github.com/karasu-project/karasu/model/runtime/structured"
@@ -49,10 +51,8 @@ func ScopeOf(ctx context.Context, w model.Workload, accelerated bool) Scope {
 // ownModels keeps the general models of the organisation's own runs.
 type ownModels struct {
 	mu sync.Mutex
-	// changed signals that private runs changed; every change is a generation.
-	changed     <-chan struct{}
-	unsubscribe func()
-	generation  int
+	// programs has the runs behind the priors of each program's jobs, by a scope without its field Without.
+	programs *lru.Cache[Scope, *ownRuns]
 	// fits are most recently used first.
 	fits []*ownFit
 	// background are the fits that run, which stop ends.
@@ -63,10 +63,11 @@ type ownModels struct {
 
 // ownFit is the general model of one algorithm.
 type ownFit struct {
-	scope      Scope
-	generation int
-	histories  []predict.History
-	skipped    predict.Skipped
+	scope Scope
+	// revision is that of [Sources.Revision].
+	revision  uint64
+	histories []predict.History
+	skipped   predict.Skipped
 	// apart is the number of runs on machines of the other kind.
 	apart int
 	// done is closed when general and err are set. general is nil without histories.
@@ -106,34 +107,33 @@ func (a *Models) ownFit(ctx context.Context, of Scope) (*ownFit, error) {
 }
 
 func (a *Models) currentFit(ctx context.Context, of Scope) (*ownFit, error) {
+	revision, err := a.Revision(ctx, of) // first, so that a change during the reading outdates the result
+	if err != nil {
+		return nil, err
+	}
 	m := &a.own
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	select {
-	case <-m.changed:
-		m.generation++
-	default:
-	}
 	i := slices.IndexFunc(m.fits, func(f *ownFit) bool { return f.scope == of })
 	if i >= 0 {
 		f := m.fits[i]
 		m.fits = slices.Insert(slices.Delete(m.fits, i, i+1), 0, f)
-		if f.generation == m.generation && !f.failed() {
+		if f.revision == revision && !f.failed() {
 			return f, nil
 		}
 	}
-	histories, skipped, apart, err := a.histories(ctx, of)
+	histories, skipped, apart, err := a.histories(ctx, of, revision)
 	if err != nil {
 		return nil, err
 	}
 	if i >= 0 {
 		if f := m.fits[0]; !f.failed() && reflect.DeepEqual(f.histories, histories) {
-			f.generation, f.skipped, f.apart = m.generation, skipped, apart
+			f.revision, f.skipped, f.apart = revision, skipped, apart
 			return f, nil
 		}
 		m.fits = m.fits[1:]
 	}
-	f := &ownFit{scope: of, generation: m.generation, histories: histories, skipped: skipped, apart: apart, done: make(chan struct{})}
+	f := &ownFit{scope: of, revision: revision, histories: histories, skipped: skipped, apart: apart, done: make(chan struct{})}
 	m.fits = slices.Insert(m.fits, 0, f)
 	m.fits = m.fits[:min(len(m.fits), keptFits)]
 	m.background.Go(func() { //nolint:contextcheck // who asked first may give up while others wait
@@ -159,56 +159,6 @@ func (f *ownFit) failed() bool {
 	default:
 		return false
 	}
-}
-
-// histories groups the organisation's runs of an algorithm by context; apart is how many
-// were on machines of the other kind.
-func (a *Models) histories(ctx context.Context, of Scope) (all []predict.History, skipped predict.Skipped, apart int, err error) {
-	runs, err := a.readRuns(ctx, of)
-	if err != nil {
-		return nil, skipped, 0, err
-	}
-	all, skipped, apart = a.groupRuns(runs, of)
-	if of.Without != "" {
-		all = predict.Thin(all, MaxPriorContexts)
-	}
-	return all, skipped, apart, nil
-}
-
-// groupRuns groups the runs that a model is of by context.
-func (a *Models) groupRuns(runs []model.Run, of Scope) (all []predict.History, skipped predict.Skipped, apart int) {
-	// Many runs share a few machine types and workloads, which are slow to look up and to identify.
-	type machine struct {
-		resources model.Resources
-		isKnown   bool
-	}
-	machines, isOmitted := map[[2]string]machine{}, map[[5]string]bool{}
-	lookup := func(infrastructure, name string) (model.Resources, bool) {
-		m, isCached := machines[[2]string{infrastructure, name}]
-		if !isCached {
-			m.resources, _, m.isKnown = a.Lookup(infrastructure, name)
-			machines[[2]string{infrastructure, name}] = m
-		}
-		return m.resources, m.isKnown
-	}
-	kept := make([]model.Run, 0, len(runs))
-	for i := range runs {
-		w := &runs[i].Workload
-		names := [5]string{w.Infrastructure, w.Framework, w.Algorithm, w.Job, w.Dataset}
-		if _, isCached := isOmitted[names]; !isCached {
-			isOmitted[names] = of.Without != "" && w.Identity() == of.Without
-		}
-		if isOmitted[names] {
-			continue
-		}
-		if m, isKnown := lookup(w.Infrastructure, runs[i].Configuration.MachineType); isKnown && m.Accelerated != of.Accelerated {
-			apart++
-			continue
-		}
-		kept = append(kept, runs[i])
-	}
-	all, skipped = predict.Histories(kept, lookup)
-	return all, skipped, apart
 }
 
 // find returns the index of the history of a context; -1 where there is none.

@@ -16,9 +16,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/catalog"
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/spark"
 )
 
@@ -83,25 +80,4 @@ func BenchmarkLogs(b *testing.B) {
 			}
 		})
 	}
-}
-
-// BenchmarkFleet lists one page of 10,000 stored jobs of 10 runs after one of them changed.
-func BenchmarkFleet(b *testing.B) {
-	db := openStore(b)
-	var runs [][]model.Run
-	for i := range benchmarkSize {
-		runs = append(runs, tableRuns(fmt.Sprint("job-", i), 0, 10, float64(100+i)))
-	}
-	store(b, db, runs...)
-	s, request := New(db, catalog.Builtin(), nil), &karasuv1.AnalyzeFleetRequest{Limit: 50}
-	start, _ := resourceUse(b)
-	fleet(b, s, request)
-	warm, _ := resourceUse(b)
-	for i := 10; b.Loop(); i++ {
-		store(b, db, tableRuns("job-0", i, 1, 100))
-		fleet(b, s, request)
-	}
-	end, _ := resourceUse(b)
-	b.ReportMetric(warm-start, "first-cpu-s")
-	b.ReportMetric(1000*(end-warm)/float64(b.N), "cpu-ms/op")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/advisor/advice"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
@@ -54,6 +55,8 @@ type analysis struct {
 	// job is nil if no run is stored.
 	job    *sizing.Assessment
 	advice policy.Advice
+	// general is nil unless the advice may depend on that model.
+	general *generalModel
 
 	runs     []model.Run
 	ledger   []*karasuv1.TunedRun
@@ -145,8 +148,12 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 			return nil, fmt.Errorf("analyze job %q: %w", w.Job, err)
 		}
 	}
+	var general *generalModel
 	if a, ok := s.peers.(*advisor.Advisor); ok {
 		request.Models, request.Labels = a.ModelsOf(ctx, w, r.GetSolo()), a.Labels
+		if general, err = others.general(ctx, prediction.ScopeOf(ctx, w, false)); err != nil {
+			return nil, err
+		}
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
@@ -161,6 +168,9 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 		}
 	} else {
 		a.JobAnalysis = advice.Analysis(j, a.advice, runs)
+	}
+	if j.MayUseGeneral() {
+		a.general = general
 	}
 	if awaitsFirstRun := len(h.Runs) > 0 && h.Runs[0].Verdict == history.EarlierVersion; awaitsFirstRun {
 		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil

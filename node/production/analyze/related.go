@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
@@ -23,6 +24,7 @@ type related struct {
 	jobless jobless
 	mu      sync.Mutex
 	topics  map[model.Topic]relatedTopic
+	models  map[prediction.Scope]*generalModel
 }
 
 type relatedTopic struct {
@@ -32,7 +34,10 @@ type relatedTopic struct {
 }
 
 func (s *Service) related(unfinished []*unfinishedRun) *related {
-	return &related{peers: s.peers, killed: jobs.Killed(unfinished), jobless: jobs.Jobless(unfinished), topics: map[model.Topic]relatedTopic{}}
+	return &related{
+		peers: s.peers, killed: jobs.Killed(unfinished), jobless: jobs.Jobless(unfinished),
+		topics: map[model.Topic]relatedTopic{}, models: map[prediction.Scope]*generalModel{},
+	}
 }
 
 func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic, err error) {
@@ -89,4 +94,33 @@ func (r *related) revision(ctx context.Context, j *karasuv1.JobAnalysis) uint64 
 		return math.MaxUint64
 	}
 	return t.revision
+}
+
+// generalModel identifies the state of the runtime model of a program's jobs.
+type generalModel struct {
+	scope    prediction.Scope
+	revision uint64
+}
+
+// general returns the state of a model when the request first asked for it. The peers must be the advisor.
+func (r *related) general(ctx context.Context, of prediction.Scope) (*generalModel, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.models[of] == nil {
+		revision, err := r.peers.(*advisor.Advisor).ModelRevision(ctx, of)
+		if err != nil {
+			return nil, err
+		}
+		r.models[of] = &generalModel{of, revision}
+	}
+	return r.models[of], nil
+}
+
+// isCurrent reports whether a model, which may be nil, is unchanged. An error surfaces when its job is analyzed again.
+func (r *related) isCurrent(ctx context.Context, used *generalModel) bool {
+	if used == nil {
+		return true
+	}
+	now, err := r.general(ctx, used.scope)
+	return err == nil && *now == *used
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -77,6 +76,8 @@ type cached struct {
 	analysis *karasuv1.JobAnalysis
 	key      cacheKey
 	peers    uint64
+	// general is nil unless the analysis may depend on every job of its program.
+	general *generalModel
 	// seriesRule is set if the job may be a single run of a recurring one.
 	seriesRule string
 	activity   activity
@@ -259,7 +260,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 	}
 	priced, old := s.prices.refresh(), s.cache
 	s.cache = make(map[string]*cached, len(jobs))
-	group, ctx := errgroup.WithContext(prediction.SharingRuns(ctx))
+	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	var began time.Time
 	for _, j := range jobs {
@@ -273,7 +274,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]), doubts: kept.of(j.Name),
 		}
 		switch {
-		case c.analysis != nil && c.key == key && c.peers == others.revision(ctx, c.analysis):
+		case c.analysis != nil && c.key == key && c.peers == others.revision(ctx, c.analysis) && others.isCurrent(ctx, c.general):
 			continue
 		case began.IsZero():
 			began = time.Now()
@@ -291,7 +292,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 				return nil
 			}
 			*c = cached{
-				analysis: a.JobAnalysis, key: key, peers: others.revision(ctx, a.JobAnalysis),
+				analysis: a.JobAnalysis, key: key, peers: others.revision(ctx, a.JobAnalysis), general: a.general,
 				seriesRule: a.seriesRule(), activity: a.activity, charges: make([]charge, len(a.runs), len(a.runs)+len(a.reports)), reports: len(a.reports),
 			}
 			for i := range a.runs {

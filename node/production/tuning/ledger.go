@@ -308,7 +308,7 @@ func (l *ledger) configure(ctx context.Context, r *karasuv1.BeginRunRequest) (er
 		l.status.Pin = nil
 	}
 	if c.beginsTuning || c.returnsToDefault || l.status.GetBaseline() == nil {
-		if _, _, err := l.searchResult(ctx); err != nil { // the target depends on the stored result, which this updates
+		if _, err := l.searchResult(ctx); err != nil { // the target depends on the stored result, which this updates
 			return err
 		}
 	}

@@ -22,12 +22,15 @@ import (
 // addSearch completes the facts with the job's search, if that has a result which the request's client can apply.
 // A search that has ended without one still leaves a new job its baseline.
 func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *handover.Facts) error {
-	searched, result, err := l.searchResult(ctx)
+	found, err := l.searchResult(ctx)
+	searched, result, state := found.Settings, found.Size, found.State
 	mayKeepBaseline := err == nil && f.Present.Size == nil && l.terms.GetBaseline() != nil
 	if result == nil && !mayKeepBaseline || result != nil && !canApply(r, result) {
 		return err
 	}
-	state, err := l.advisor.Standing(ctx, l.status.GetJob())
+	if state == nil {
+		state, err = l.advisor.Standing(ctx, l.status.GetJob())
+	}
 	if err != nil && !errors.Is(err, advisor.ErrMachinesGone) && !errors.Is(err, advisor.ErrNotFound) { // karasu search status reports that
 		return err
 	}
@@ -88,15 +91,15 @@ func (l *ledger) withStoredGoal(r *karasuv1.BeginRunRequest) *karasuv1.BeginRunR
 
 // searchResult returns the settings and the best size of the job's search, or nils. It also brings the stored
 // result up to date, which tuning reads even if it keeps the job's size.
-func (l *ledger) searchResult(ctx context.Context) (*karasuv1.SearchSettings, *karasuv1.Configuration, error) {
-	searched, size, err := l.advisor.Searched(ctx, l.status.GetJob())
+func (l *ledger) searchResult(ctx context.Context) (advisor.Found, error) {
+	found, err := l.advisor.Searched(ctx, l.status.GetJob())
 	if errors.Is(err, advisor.ErrMachinesGone) {
-		return nil, nil, nil // karasu search status reports it
+		return advisor.Found{}, nil // karasu search status reports it
 	}
-	if ofSearch := (model.Run{Workload: wire.ToLabels("", searched.GetWorkload())}); !l.stored.MayBeCurrent(&ofSearch) {
-		return nil, nil, err
+	if ofSearch := (model.Run{Workload: wire.ToLabels("", found.Settings.GetWorkload())}); !l.stored.MayBeCurrent(&ofSearch) {
+		return advisor.Found{State: found.State}, err
 	}
-	return searched, size, err
+	return found, err
 }
 
 // origin describes a baseline that was adopted from the job's search.

@@ -140,7 +140,8 @@ func (l *ledger) isWithinBounds(size *karasuv1.Configuration) bool {
 // timelySizes returns the sizes whose latest run has completed, and whose median runtime meets the job's target on the request's
 // input, the fastest first. A client that does not vary the machine type can apply only those of the job's search.
 func (l *ledger) timelySizes(ctx context.Context, r *karasuv1.BeginRunRequest) ([]*karasuv1.Configuration, error) {
-	searched, _, err := l.searchResult(ctx)
+	found, err := l.searchResult(ctx)
+	searched := found.Settings
 	if err != nil {
 		return nil, err
 	}

@@ -100,6 +100,7 @@ type Forecaster struct {
 	forecasts map[model.Configuration]Forecast
 	costs     map[model.Configuration]float64
 	risks     map[model.Configuration]failure.Risk
+	measured  map[model.Configuration]*measurements
 }
 
 // New prepares the forecasts for a job.
@@ -107,7 +108,7 @@ func New(j *facts.Job, use memory.Use, known Knowledge) *Forecaster {
 	f := &Forecaster{job: j, memory: use, known: known, forecasts: map[model.Configuration]Forecast{}, costs: map[model.Configuration]float64{}}
 	f.failures = sync.OnceValue(func() *failure.Model { return f.fitFailures(known.Siblings) })
 	f.ownFailures = sync.OnceValue(func() *failure.Model { return f.fitFailures(nil) })
-	f.risks = map[model.Configuration]failure.Risk{}
+	f.risks, f.measured = map[model.Configuration]failure.Risk{}, map[model.Configuration]*measurements{}
 	f.general = sync.OnceValue(f.usableGeneral)
 	f.scaling = sync.OnceValue(f.scalingCredits)
 	f.alone = sync.OnceValue(func() *Forecaster { return New(j, use, Knowledge{Parametric: known.Parametric}) })

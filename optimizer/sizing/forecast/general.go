@@ -32,12 +32,15 @@ func GeneralRuns(j *facts.Job) map[string][]predict.Observation {
 	return out
 }
 
-// usableGeneral returns nil for a tuned job, because karasu run waits for no fit and every command must agree with it,
+// MayUseGeneral is false for a tuned job, because karasu run waits for no fit and every command must agree with it,
 // and for a job whose logs describe it better. The model knows no failures, so it is not used either once a size mostly fails.
-func (f *Forecaster) usableGeneral() *General {
+func (f *Forecaster) MayUseGeneral() bool {
 	j := f.job
-	applies := !j.Tuned() && !j.Logged() && calc.All(j.AttemptedSizes(), j.Reliable)
-	if f.known.General == nil || !applies {
+	return f.known.General != nil && !j.Tuned() && !j.Logged() && calc.All(j.AttemptedSizes(), j.Reliable)
+}
+
+func (f *Forecaster) usableGeneral() *General {
+	if !f.MayUseGeneral() {
 		return nil
 	}
 	return f.known.General()

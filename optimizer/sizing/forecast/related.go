@@ -52,6 +52,9 @@ func (f *Forecaster) scalingCredits() (total []ensemble.Credit) {
 // PeerWeights returns each peer organisation's share in the forecast of how the job scales.
 func (f *Forecaster) PeerWeights() map[string]float64 {
 	weights := map[string]float64{}
+	if !slices.ContainsFunc(f.related, func(s search.Support) bool { return s.Author != "" }) {
+		return weights // without fitting the organisation's own jobs
+	}
 	for _, c := range f.scaling() {
 		if s := f.related[c.Related]; s.Author != "" {
 			weights[s.Organisation] += c.Share

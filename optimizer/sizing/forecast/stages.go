@@ -139,16 +139,3 @@ func (f *Forecaster) Slowdown(r *history.Run, c model.Configuration) (factor, ma
 	}
 	return correction * replayed.Seconds, margin
 }
-
-// measuredSlowdown compares a configuration with that of a run, if both have completed the run's input.
-func (f *Forecaster) measuredSlowdown(r *history.Run, c model.Configuration) (factor float64, found bool) {
-	j := f.job
-	hadSameInput := func(other *history.Run) bool {
-		return other.Completed() && other.Input() > 0 && other.HadInput(r.Input())
-	}
-	here, there := calc.Filter(j.On(r.Configuration), hadSameInput), calc.Filter(j.On(c), hadSameInput)
-	if len(here) == 0 || len(there) == 0 {
-		return 0, false
-	}
-	return calc.Median(there, j.SecondsToday) / calc.Median(here, j.SecondsToday), true
-}
