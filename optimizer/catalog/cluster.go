@@ -80,12 +80,13 @@ func (c *Catalog) WithGPUs(infrastructure, partition, gpuType string) (_ Machine
 	if m, err := c.Lookup(infrastructure, GPUNodeName(partition, gpuType)); err == nil && m.Accelerated {
 		return m, true
 	}
-	if !c.current().parents[strings.ToLower(partition)] { // an import asks for each row, and the list is long
+	isPartition := func(name string) bool { return strings.EqualFold(name, partition) }
+	if !slices.ContainsFunc(c.current().parents, isPartition) { // an import asks for each row, and the list of all types is long
 		return MachineType{}, false
 	}
 	name := gpu.Parse(gpuType)
 	ofModel := slices.DeleteFunc(c.MachineTypes(infrastructure), func(m MachineType) bool {
-		return !strings.EqualFold(m.Parent, partition) || m.GPUModel != name
+		return !isPartition(m.Parent) || m.GPUModel != name
 	})
 	if len(ofModel) != 1 {
 		return MachineType{}, false
@@ -98,12 +99,11 @@ func GPUNodeName(partition, gpuType string) string { return partition + "." + gp
 
 // inheritFromPartitions gives each type of GPU the price and the power of its partition, unless it has its own.
 func (c *Catalog) inheritFromPartitions() {
-	c.parents = map[string]bool{}
 	for k, m := range c.rows {
 		if m.Parent == "" {
 			continue
 		}
-		c.parents[strings.ToLower(m.Parent)] = true
+		c.parents = append(c.parents, m.Parent)
 		parent := c.rows[key{k.cloud, strings.ToLower(m.Parent)}]
 		if m.USDPerHour == 0 {
 			m.USDPerHour, m.PriceDate = parent.USDPerHour, parent.PriceDate

@@ -3,7 +3,6 @@ package forecast
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
@@ -53,8 +52,15 @@ func (m *measurements) median(input float64) (seconds float64, found bool) {
 	if seconds, isKnown := m.medians[input]; isKnown {
 		return seconds, true
 	}
-	first := sort.Search(len(m.runs), func(i int) bool { return m.runs[i].Input() > input || m.runs[i].HadInput(input) })
-	end := sort.Search(len(m.runs), func(i int) bool { return m.runs[i].Input() > input && !m.runs[i].HadInput(input) })
+	// A run's side is -1 if its input is smaller, 0 if it is about the same, and 1 if it is larger.
+	bySide := func(r *history.Run, side int) int {
+		if r.HadInput(input) {
+			return -side
+		}
+		return cmp.Compare(r.Input(), input) - side
+	}
+	first, _ := slices.BinarySearchFunc(m.runs, 0, bySide)
+	end, _ := slices.BinarySearchFunc(m.runs, 1, bySide)
 	if first == end {
 		return 0, false
 	}
