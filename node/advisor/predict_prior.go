@@ -3,7 +3,6 @@ package advisor
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -11,7 +10,6 @@ import (
 	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
-	"github.com/karasu-project/karasu/store/private"
 )
 
 // foreseeLimit is how long a search waits for a runtime model to be fitted, which goes
@@ -78,13 +76,18 @@ func (a *Advisor) otherJobsHelp(ctx context.Context, w model.Workload, j *facts.
 	if j.Runs() == 0 {
 		return true, nil
 	}
-	others, err := a.modelledWorkloads(ctx, w, of.User)
-	others = slices.DeleteFunc(others, func(other private.WorkloadCount) bool {
-		return other.Workload.Job == w.Job && other.Workload.Identity() == of.Without
-	})
-	all := len(others)
-	scaled := slices.DeleteFunc(others, func(w private.WorkloadCount) bool { return w.Configurations < 2 })
-	return 2*len(scaled) >= max(all, 1), err
+	program, err := a.modelledIn(ctx, of)
+	others, scaled := 0, 0
+	for i := range program.workloads {
+		other := &program.workloads[i]
+		if other.Workload.Job == w.Job && other.Workload.Identity() == of.Without {
+			continue
+		}
+		if others++; other.Configurations >= 2 {
+			scaled++
+		}
+	}
+	return 2*scaled >= max(others, 1), err
 }
 
 // predictCandidates returns one distribution a candidate and the models behind them.

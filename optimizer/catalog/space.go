@@ -83,17 +83,22 @@ func (c *Catalog) Space(infrastructure string, machineTypes []string, scaleOuts 
 // in their order.
 func (c *Catalog) Choices(infrastructure string, configurations []model.Configuration) ([]Choice, error) {
 	var out []Choice
+	machines, seen := map[string]MachineType{}, make(map[model.Configuration]bool, len(configurations))
 	for _, want := range configurations {
-		m, err := c.Lookup(infrastructure, want.MachineType)
-		if err != nil {
+		m, isKnown := machines[want.MachineType]
+		if !isKnown {
+			var err error
+			if m, err = c.Lookup(infrastructure, want.MachineType); err != nil {
+				return nil, err
+			}
+			machines[want.MachineType] = m
+		}
+		size := model.Configuration{MachineType: m.Name, ScaleOut: want.ScaleOut}
+		if err := size.Validate(); err != nil {
 			return nil, err
 		}
-		one, err := space([]MachineType{m}, []int{want.ScaleOut})
-		if err != nil {
-			return nil, err
-		}
-		if !slices.ContainsFunc(out, func(o Choice) bool { return o.Configuration == one[0].Configuration }) {
-			out = append(out, one[0])
+		if !seen[size] {
+			seen[size], out = true, append(out, Choice{Configuration: size, Machine: m})
 		}
 	}
 	return out, nil

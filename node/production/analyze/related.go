@@ -24,7 +24,6 @@ type related struct {
 	jobless jobless
 	mu      sync.Mutex
 	topics  map[model.Topic]relatedTopic
-	models  map[prediction.Scope]*generalModel
 }
 
 type relatedTopic struct {
@@ -34,10 +33,7 @@ type relatedTopic struct {
 }
 
 func (s *Service) related(unfinished []*unfinishedRun) *related {
-	return &related{
-		peers: s.peers, killed: jobs.Killed(unfinished), jobless: jobs.Jobless(unfinished),
-		topics: map[model.Topic]relatedTopic{}, models: map[prediction.Scope]*generalModel{},
-	}
+	return &related{peers: s.peers, killed: jobs.Killed(unfinished), jobless: jobs.Jobless(unfinished), topics: map[model.Topic]relatedTopic{}}
 }
 
 func (r *related) topic(ctx context.Context, topic model.Topic) (t relatedTopic, err error) {
@@ -102,18 +98,10 @@ type generalModel struct {
 	revision uint64
 }
 
-// general returns the state of a model when the request first asked for it. The peers must be the advisor.
+// general returns the present state of a model. The peers must be the advisor.
 func (r *related) general(ctx context.Context, of prediction.Scope) (*generalModel, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.models[of] == nil {
-		revision, err := r.peers.(*advisor.Advisor).ModelRevision(ctx, of)
-		if err != nil {
-			return nil, err
-		}
-		r.models[of] = &generalModel{of, revision}
-	}
-	return r.models[of], nil
+	revision, err := r.peers.(*advisor.Advisor).ModelRevision(ctx, of)
+	return &generalModel{of, revision}, err
 }
 
 // isCurrent reports whether a model, which may be nil, is unchanged. An error surfaces when its job is analyzed again.

@@ -260,7 +260,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 	}
 	priced, old := s.prices.refresh(), s.cache
 	s.cache = make(map[string]*cached, len(jobs))
-	group, ctx := errgroup.WithContext(ctx)
+	group, ctx := errgroup.WithContext(advisor.ForManyJobs(ctx))
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	var began time.Time
 	for _, j := range jobs {
