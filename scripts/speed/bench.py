@@ -51,7 +51,7 @@ def cells(usual: Cost | None, large: Cost | None) -> list[str]:
 def print_table(kind: Kind, results: list[tuple[Costs, Costs]]) -> None:
     """Print four columns for each program."""
     sizes = [f"{kind.usual:,} (s)", f"{GROWTH * kind.usual:,} (s)", "Ratio", "MB"]
-    rows = [[kind.noun.capitalize(), *sizes * len(results)], ["---", *["--:"] * 4 * len(results)]]
+    rows = [[kind.noun, *sizes * len(results)], ["---", *["--:"] * 4 * len(results)]]
     for call in results[0][0]:
         rows.append([call, *(c for u, large in results for c in cells(u[call], large[call]))])
     print(*("| " + " | ".join(row) + " |" for row in rows), "", sep="\n", flush=True)

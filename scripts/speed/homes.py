@@ -218,7 +218,7 @@ def long_dump(home: Home, rng: random.Random, rows: int) -> None:
         home.ask("jobs", "analyze", "share preview", "recommend --job train_0 --format sbatch")
         home.ask("recommend --job train_2 --efficiency 70%")
         home.pages("jobs", "job?name=train_0", "topic?name=slurm/pytorch/resnet")
-        inputs.write(home.folder / "md.sh", ["#!/bin/sh", "#SBATCH --nodes=4", "srun ./md"])
+        inputs.write(home.folder / "md.sh", ["#!/bin/sh", "#SBATCH --nodes=4 --ntasks-per-node=128", "srun ./md"])
         home.change(
             "search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh",
             "run --job nightly -- sbatch md.sh",
@@ -305,18 +305,18 @@ class Kind:
 
 
 KINDS = {
-    "jobs": Kind("jobs", 200, many_jobs),
-    "runs": Kind("runs of one job", 2000, many_runs),
-    "versions": Kind("versions of one job", 10, many_versions),
-    "tuned-jobs": Kind("tuned jobs", 20, many_tuned_jobs),
-    "tuned-runs": Kind("tuned runs of one job", 100, many_tuned_runs),
-    "searches": Kind("searches", 20, many_searches),
-    "recurring": Kind("searches of recurring jobs", 6, many_searches_of_recurring_jobs),
-    "catalog": Kind("own machine types", 180, many_machine_types),
-    "dump": Kind("rows of sacct", 10_000, long_dump),
-    "columns": Kind("columns of llama-bench", 1600, wide_table),
+    "jobs": Kind("Jobs", 200, many_jobs),
+    "runs": Kind("Runs of one job", 2000, many_runs),
+    "versions": Kind("Versions of one job", 10, many_versions),
+    "tuned-jobs": Kind("Tuned jobs", 20, many_tuned_jobs),
+    "tuned-runs": Kind("Tuned runs of one job", 100, many_tuned_runs),
+    "searches": Kind("Searches", 20, many_searches),
+    "recurring": Kind("Searches of recurring jobs", 6, many_searches_of_recurring_jobs),
+    "catalog": Kind("Own machine types", 180, many_machine_types),
+    "dump": Kind("Rows of sacct", 10_000, long_dump),
+    "columns": Kind("Columns of llama-bench", 1600, wide_table),
     "logs": Kind("Spark logs", 30, many_logs),
-    "stages": Kind("stages of a Spark job", 20, many_stages),
-    "training": Kind("finished training jobs", 20, many_training_jobs),
-    "peers": Kind("other organisations", 6, many_peers),
+    "stages": Kind("Stages of a Spark job", 20, many_stages),
+    "training": Kind("Finished training jobs", 20, many_training_jobs),
+    "peers": Kind("Other organisations", 6, many_peers),
 }

@@ -1,12 +1,7 @@
 #!/bin/sh
 # Stands in for Slurm's commands, by the name of the link. A job ends at once, and reports the runtime of a program
 # with 5% serial work. The job's ID is its number of nodes.
-for argument; do
-	case $argument in
-	--nodes=*) nodes=${argument#*=} ;;
-	--jobs=*) nodes=${argument#*=} ;;
-	esac
-done
+nodes=$(echo "$*" | sed -nE 's/.*--(nodes|jobs)[ =]([0-9]+).*/\2/p')
 nodes=${nodes:-4}
 case "${0##*/} $*" in
 sbatch*) echo "Submitted batch job $nodes" ;;
