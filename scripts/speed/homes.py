@@ -218,7 +218,10 @@ def long_dump(home: Home, rng: random.Random, rows: int) -> None:
         home.ask("jobs", "analyze", "share preview", "recommend --job train_0 --format sbatch")
         home.ask("recommend --job train_2 --efficiency 70%")
         home.pages("jobs", "job?name=train_0", "topic?name=slurm/pytorch/resnet")
-        inputs.write(home.folder / "md.sh", ["#!/bin/sh", "#SBATCH --nodes=4 --ntasks-per-node=128", "srun ./md"])
+        inputs.write(
+            home.folder / "md.sh",
+            ["#!/bin/sh", "#SBATCH --nodes=4 --ntasks-per-node=128", "srun ./md"],
+        )
         home.change(
             "search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh",
             "run --job nightly -- sbatch md.sh",
