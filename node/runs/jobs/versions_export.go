@@ -17,24 +17,24 @@ import (
 )
 
 // LaterVersions returns a function that gives the [karasuv1.Run.LaterVersions] of one of the job's runs, or "".
-// An import joins the versions of all rows, so a row leaves out those that another row states as its next one. It always has the
-// newest, which decides what counts, so that an export from which rows were removed revives no earlier version.
+// An import joins the versions of all rows, so a row leaves out those that another row states as its next one. It keeps
+// those that begin or end the current version, so that removing rows from an export makes no other version's runs count.
 func (j Job) LaterVersions() func(*model.Run) (string, error) {
 	timelineOf := j.timelines()
-	after := func(r *model.Run) timeline {
-		own := timelineOf(r)
-		return own[len(own.before(r)):]
-	}
 	isNextOfSomeRun := map[*karasuv1.StoredVersion]bool{}
 	for i := range j.Runs {
-		if starts := after(&j.Runs[i]); len(starts) > 0 {
-			isNextOfSomeRun[starts[0]] = true
+		own := timelineOf(&j.Runs[i])
+		if next := len(own.before(&j.Runs[i])); next < len(own) {
+			isNextOfSomeRun[own[next]] = true
 		}
 	}
 	return func(r *model.Run) (string, error) {
-		starts, later := after(r), new(karasuv1.ExportedJob)
-		for i, start := range starts {
-			if isBetween := i > 0 && i < len(starts)-1; isBetween && isNextOfSomeRun[start] && !private.IsShared(r, start) {
+		own, later := timelineOf(r), new(karasuv1.ExportedJob)
+		next := len(own.before(r))
+		for i := next; i < len(own); i++ {
+			start := own[i]
+			boundsCurrent := own[:i].current() == own.current() || own[:i+1].current() == own.current()
+			if i > next && isNextOfSomeRun[start] && !boundsCurrent && !private.IsShared(r, start) {
 				continue
 			}
 			version := &karasuv1.ExportedVersion{StartUnixMillis: start.GetStartUnixMillis(), Reason: start.GetReason(), ResumesUnixMillis: start.ResumesUnixMillis}
