@@ -23,9 +23,9 @@ SCRIPTS = Path(__file__).resolve().parent.parent
 SLURM_COMMANDS = ("sacct", "sacctmgr", "sbatch", "scancel", "scontrol", "sinfo", "squeue")
 TIMEOUT_SECONDS = 600
 # The daemon is idle once it has used less than IDLE_SHARE of a core for a window of time. After a
-# write, the window must outlast the pause for which the publisher waits.
+# write, the window must outlast the 1.5 seconds for which the publisher waits after an import.
 IDLE_SHARE = 0.02
-AFTER_READ_SECONDS, AFTER_WRITE_SECONDS = 0.1, 1.0
+AFTER_READ_SECONDS, AFTER_WRITE_SECONDS = 0.1, 2.0
 
 Message = dict[str, Any]
 
