@@ -167,10 +167,15 @@ func (t *Table) ask(ctx context.Context, d *daemon, w *workload, target float64)
 	return t.score(w, c, target), err
 }
 
-// recommend returns the size that a node names first.
+// recommend returns the size that a node names first. A table's runs are true, so their owner confirms them if they are in doubt.
 func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (model.Configuration, error) {
 	request := connect.NewRequest(&karasuv1.RecommendRequest{Settings: s})
 	answer, err := d.api().Recommend(ctx, request)
+	if err == nil && answer.Msg.GetInDoubt() {
+		if err = d.confirm(ctx, s.GetWorkload().GetJob()); err == nil {
+			answer, err = d.api().Recommend(ctx, request)
+		}
+	}
 	if err != nil {
 		return model.Configuration{}, err
 	}
