@@ -219,6 +219,7 @@ func (s *Service) end(ctx context.Context) error {
 // awaitHubs returns the names of the hubs that have stored all retractions, once each network has one.
 func (s *Service) awaitHubs(ctx context.Context, networks []boundary.Network) ([]string, error) {
 	isNeeded := len(s.opts.Pending()) > 0
+	s.opts.Network.Redial() // the next dial of a hub that has been down may be minutes away
 	var hubs []peer.ID
 	unconfirmed := networks
 	for deadline := time.Now().Add(confirmationWait); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(deliveryPause) {

@@ -119,6 +119,12 @@ func (n *Network) redial(targets []peer.AddrInfo, backoffs map[peer.ID]*backoff)
 	wg.Wait()
 }
 
+// Redial dials the peers that are not connected at once, whatever their backoff. It does not wait for them.
+func (n *Network) Redial() {
+	n.resets.Add(1)
+	wake(n.redialNow)
+}
+
 // Reset clears the remembered peers and hubs, dial errors and backoff, and
 // dials the configured peers immediately. Existing connections stay open. It
 // returns the number of peers that were forgotten.
@@ -133,8 +139,7 @@ func (n *Network) Reset() int {
 	if err := errors.Join(n.settings.Hubs.Forget(), n.memory.SetUnjoined("")); err != nil {
 		n.logger.Warn("cannot forget remembered hubs", "error", err)
 	}
-	n.resets.Add(1)
-	wake(n.redialNow)
+	n.Redial()
 	wake(n.lookUpNow)
 	return forgotten
 }
