@@ -166,8 +166,10 @@ func (s *site) updateSharing(ctx context.Context, r request) (next string, err e
 	case do == "retract" && j.GetState() == stateRetracted, do == "label" && j.GetState() != stateUnlabelled:
 		err = errStale
 	case do == "retract":
-		s.retractions.Add(1)
 		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: name})
+		if mayHaveRetracted := connect.CodeOf(err) != connect.CodePermissionDenied; mayHaveRetracted {
+			s.retractions.Add(1)
+		}
 	case do == "label":
 		if err = s.label(ctx, name, r.posted); err == nil {
 			return "approve?name=" + url.QueryEscape(name), nil

@@ -104,8 +104,11 @@ func TestSharedPageBehindNginx(t *testing.T) {
 	}
 	pin, approve := "do=pin&nodes=3&type=m5.xlarge&"+seen("job?name=orders"), seen("approve?name=orders")
 	changesFail := func(status int) {
-		for form, page := range map[string]string{pin: "job", "do=confirm": "job", "do=retract": "shared-job", approve: "approve", "do=ignore&organisation=north": "ignore"} {
-			b.await("(await fetch(%q, {method: 'POST', body: new URLSearchParams(%q)})).status === %d", page, form+"&name=orders", status)
+		// A refused retraction precedes the approval, which it must not outdate.
+		for _, change := range []struct{ page, form string }{
+			{"job", pin}, {"job", "do=confirm"}, {"shared-job", "do=retract"}, {"approve", approve}, {"ignore", "do=ignore&organisation=north"},
+		} {
+			b.await("(await fetch(%q, {method: 'POST', body: new URLSearchParams(%q)})).status === %d", change.page, change.form+"&name=orders", status)
 		}
 	}
 	walk := func() {
