@@ -50,7 +50,7 @@ lint:
 
 # Lint and type-check the browser code. Only this target needs Node.js.
 lint-web:
-	cd node/web && npx --yes @biomejs/biome@2.6.11 lint --error-on-warnings --skip=style/noDescendingSpecificity assets
+	cd node/web && npx --yes @biomejs/biome@2.6.13 lint --error-on-warnings --skip=style/noDescendingSpecificity assets
 	cd node/web && npx --yes --package typescript@7.1.2 tsc --project jsconfig.json
 
 .PHONY: lint-actions
@@ -133,7 +133,7 @@ kubernetes:
 	KARASU_REQUIRE_KUBERNETES=1 go test -run TestTrainingOnACluster ./cmd/karasu/internal/cli
 	go test -run '^TestChart' ./cmd/karasu/e2e
 
-# Tuning and the printed checkpoint code on real Spark, on loopback. Needs Java 17.
+# Tuning and the printed checkpoint code on real Spark, on loopback. Needs Java 25.
 .PHONY: spark
 spark:
 	venv=$$(scripts/python/environment scripts/checkpoint/requirements.txt) && PATH=$$venv/bin:$$PATH KARASU_SPARK=$$venv/bin \

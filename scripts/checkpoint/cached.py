@@ -2,7 +2,7 @@
 
 Each job fails in its last stage, and `karasu checkpoint advise` reads that log. With the advised
 code, it fails again and is retried, first with the same input and then with a changed one. Every
-run is a new application in one warm JVM. Needs Java 17, PySpark and Karasu's Python package.
+run is a new application in one warm JVM. Needs Java 25, PySpark and Karasu's Python package.
 
 With --jobs clicks --rows 300000 on Spark 4.3.0, the retry saves 9.4 s where the advice states
 9.5 s, and 2.56 MB are written where it predicts 2.15 MB. The two savings come from different

@@ -1,6 +1,6 @@
 """Compare the CPU time of a checkpoint's fingerprint with that of a plain write.
 
-Each round wraps a column in one more when(). Needs Linux, Java 17, PySpark and Karasu's package.
+Each round wraps a column in one more when(). Needs Linux, Java 25, PySpark and Karasu's package.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Measure the checkpoint code that Karasu prints, on a local Spark. Needs Linux and Java 17.
+"""Measure the checkpoint code that Karasu prints, on a local Spark. Needs Linux and Java 25.
 
 Each job in job.py fails in its last stage, and `karasu checkpoint advise` reads that log. With
 the printed code pasted in, the job fails again and is retried. It also runs without a failure,

@@ -84,7 +84,7 @@ class File:
         try:
             content = (folder / self.path).read_bytes()
             return self.matches(gzip.decompress(content) if self.compress else content)
-        except (OSError, EOFError, zlib.error):
+        except OSError, EOFError, zlib.error:
             return False
 
 

@@ -66,7 +66,7 @@ class Mirror:
             paths += matches
         return paths
 
-    def read(self, source: str, paths: Sequence[str]) -> Generator[tuple[str, bytes], None, None]:
+    def read(self, source: str, paths: Sequence[str]) -> Generator[tuple[str, bytes]]:
         """Yield the path and content of each file of a source, given as OWNER/NAME@COMMIT."""
         name, commit = source.split("@")
         repository = self._repository(name, commit)

@@ -110,7 +110,7 @@ def watch(pid: int, seconds: float) -> None:
     time.sleep(SETTLING_SECONDS)
     before = counters(pid)
     time.sleep(seconds)
-    cpu, wakeups, sent = ((b - a) / seconds for a, b in zip(before, counters(pid)))
+    cpu, wakeups, sent = ((b - a) / seconds for a, b in zip(before, counters(pid), strict=True))
     resident = int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * resource.getpagesize()
     print(f"{cpu * DAY / 60:.1f} CPU minutes a day, {wakeups:.0f} wake-ups a second")
     print(f"{resident / 1e6:.0f} MB resident, {sent * DAY / 1e6:.0f} MB of traffic a day")

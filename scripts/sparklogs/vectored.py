@@ -1,6 +1,6 @@
 """Records a job whose tasks undercount their input, because of vectored reads in Spark 4.
 
-    venv=$(scripts/python/environment scripts/checkpoint/requirements.txt)    # needs Java 17
+    venv=$(scripts/python/environment scripts/checkpoint/requirements.txt)    # needs Java 25
     $venv/bin/python scripts/sparklogs/vectored.py store/ingest/spark/testdata/vectored.gz
 
 It prints the size of the input files, which TestInputOfARealVectoredRead expects.

@@ -5,8 +5,6 @@ Prints a Markdown table for each kind of home. Times are CPU seconds of client a
 It runs in a network namespace of its own, which has only loopback, and with stand-ins for Slurm.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import random
@@ -24,7 +22,7 @@ GROWTH = 10
 MAX_RATIO = 13
 NOISE_SECONDS = 0.01
 
-Costs = dict[str, "Cost | None"]
+Costs = dict[str, Cost | None]
 
 
 def measure(program: Path, kind: Kind, size: int, seed: int, folder: Path) -> Costs:

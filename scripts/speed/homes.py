@@ -1,7 +1,5 @@
 """The homes of the benchmark. Each function fills one to a size, and times the calls on it."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Synthetic tables and logs. All end yesterday, so that their jobs count as running."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import random

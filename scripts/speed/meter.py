@@ -1,7 +1,5 @@
 """A home with a real daemon, and a stopwatch for the calls to it. Linux only."""
 
-from __future__ import annotations
-
 import http.client
 import http.cookiejar
 import json

@@ -1,7 +1,7 @@
 // The API server and etcd that the tests of the Kubernetes controller run against.
 module github.com/karasu-project/karasu/scripts/tools/kubernetes
 
-go 1.26
+go 1.27.0
 
 require (
 	cel.dev/expr v0.24.0 // indirect

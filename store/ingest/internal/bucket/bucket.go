@@ -2,8 +2,7 @@
 // read-only [fs.FS]. Credentials and endpoints come from each provider's usual environment.
 //
 // It uses minio-go for S3 and for Google's S3-compatible API, and Azure's SDK. gocloud.dev/blob
-// would cover all three with one API, but adds 601 packages (858,000 lines) to the build instead
-// of 107 (117,000 lines).
+// would cover all three with one API, but adds about four times as many packages to the build.
 package bucket
 
 import (
