@@ -13,7 +13,7 @@ func TestEdit(t *testing.T) {
 		"":                              "\n[network]\n" + line,
 		"[network]\n# subscribe = []\n": "[network]\n" + line + "# subscribe = []\n",
 		"[ network ] # x\r\nsubscribe = [\r\n 'b/*/*', # ]\r\n]\r\ndht = false\r\n": "[ network ] # x\r\n" + line + "dht = false\r\n",
-		"network = {subscribe = []}\n":                                              "",
+		"network = {subscribe = []}\n": "",
 	} {
 		h := Home{ConfigDir: t.TempDir()}
 		if err := os.WriteFile(h.ConfigFile(), []byte(head+before), 0o600); err != nil {

@@ -15,7 +15,7 @@ func TestFailureCause(t *testing.T) {
 		aborted + "java.lang.OutOfMemoryError: Metaspace":                                    "a full metaspace",
 		"java.lang.OutOfMemoryError: Not enough memory to build and broadcast the table":     "a broadcast that is too large",
 		"Total size of serialized results (2 GiB) is bigger than spark.driver.maxResultSize": "a result that is too large",
-		"card 4111 1111 1111 1111": "",
+		"card 4111 1111 1111 1111":                                                           "",
 	} {
 		if got := failureCause(reason); got != want {
 			t.Errorf("%q: got %q, want %q", reason, got, want)

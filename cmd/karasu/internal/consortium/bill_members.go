@@ -29,7 +29,7 @@ func (b Bills) searchAlone(ctx context.Context) (memberSearches, error) {
 	const stream = 1 << 63 // no community draws from it
 	random := rand.New(rand.NewPCG(b.Seed, stream))
 	out := memberSearches{}
-	record := func(s *billedSearch) error { //nolint:unparam // search requires this signature
+	record := func(s *billedSearch) error {
 		out[s.job.name] = append(out[s.job.name], s.triedSizes())
 		return nil
 	}

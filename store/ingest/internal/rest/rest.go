@@ -65,7 +65,7 @@ func New(address, service string, o Options) (*Client, error) {
 
 // URL returns the address of a path for messages, without a password.
 func (c *Client) URL(path ...string) string {
-	return strings.TrimSuffix(c.base.JoinPath(path...).Redacted(), "/")
+	return strings.TrimSuffix(c.base.JoinPath(path...).Redacted(), "/") //nolint:gosec // the address is only shown
 }
 
 // AnswerError says that the service answered, but not with what was asked for.
@@ -85,7 +85,7 @@ func (e *AnswerError) Error() string { return e.text }
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
-	u := c.base.JoinPath(path)
+	u := c.base.JoinPath(path) //nolint:gosec // a path has several segments, and callers validate the IDs among them
 	name := u.Redacted()
 	u.RawQuery = query.Encode()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
