@@ -148,6 +148,8 @@ def fleet(dags: Any, client: Client) -> None:
 @pytest.mark.usefixtures("fleet")
 def test_a_task_without_a_retry_makes_no_trial(client: Client) -> None:
     for task, may_try in (("tuned.emr_cluster", True), ("tuned.serverless", False)):
+        # A stand-in's runtime depends on the machine's load, so it may be in doubt.
+        client.call("ReviewService/ConfirmRuns", {"job": task})
         client.call("TuneService/UpdateTuning", {"job": task, "unpin": True})
         status = client.call("TuneService/GetTuning", {"job": task})["tuning"]
         assert ("has no retry" not in status["reason"]) == may_try, status
