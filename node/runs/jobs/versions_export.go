@@ -17,8 +17,9 @@ import (
 )
 
 // LaterVersions returns a function that gives the [karasuv1.Run.LaterVersions] of one of the job's runs, or "".
-// An import joins the versions of all rows, so a row leaves out those that another row states as its next one. It keeps
-// those that begin or end the current version, so that removing rows from an export makes no other version's runs count.
+// An import joins the versions of all rows, so a row leaves out those that another row states as its next one. Removing
+// rows from an export must make no other version's runs count, so a row keeps those that begin or end the current
+// version, and adds the start of its own. That comes last, because an import takes the first for the next.
 func (j Job) LaterVersions() func(*model.Run) (string, error) {
 	timelineOf := j.timelines()
 	isNextOfSomeRun := map[*karasuv1.StoredVersion]bool{}
@@ -37,11 +38,7 @@ func (j Job) LaterVersions() func(*model.Run) (string, error) {
 			if i > next && isNextOfSomeRun[start] && !boundsCurrent && !private.IsShared(r, start) {
 				continue
 			}
-			version := &karasuv1.ExportedVersion{StartUnixMillis: start.GetStartUnixMillis(), Reason: start.GetReason(), ResumesUnixMillis: start.ResumesUnixMillis}
-			// An import takes the labels from the row, unless the version also covers other datasets.
-			if dataset := start.GetWorkload().GetDataset(); dataset != r.Workload.WholeRun().Dataset {
-				version.Workload = &karasuv1.JobLabels{Dataset: dataset}
-			}
+			version := exportedFor(r, start)
 			if private.IsShared(r, start) {
 				version.SharedRuns = []uint64{private.RunMark(r)}
 			}
@@ -50,11 +47,23 @@ func (j Job) LaterVersions() func(*model.Run) (string, error) {
 		if len(later.GetVersions()) == 0 {
 			return "", nil
 		}
+		if next > 0 {
+			later.Versions = append(later.Versions, exportedFor(r, own[next-1]))
+		}
 		encoded, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(later)
 		var compact bytes.Buffer // protojson varies its spaces
 		err = errors.Join(err, json.Compact(&compact, encoded))
 		return compact.String(), err
 	}
+}
+
+func exportedFor(r *model.Run, start *karasuv1.StoredVersion) *karasuv1.ExportedVersion {
+	version := &karasuv1.ExportedVersion{StartUnixMillis: start.GetStartUnixMillis(), Reason: start.GetReason(), ResumesUnixMillis: start.ResumesUnixMillis}
+	// An import takes the labels from the row, unless the version also covers other datasets.
+	if dataset := start.GetWorkload().GetDataset(); dataset != r.Workload.WholeRun().Dataset {
+		version.Workload = &karasuv1.JobLabels{Dataset: dataset}
+	}
+	return version
 }
 
 // ImportVersions adds those of an export to a job, which need not have runs yet. Adding them again changes nothing.

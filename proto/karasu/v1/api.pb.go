@@ -444,7 +444,7 @@ type Run struct {
 	LackedMemory bool `protobuf:"varint,15,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
 	// The time limit that the run had in Slurm, if its source states one. This is never published.
 	TimeLimitSeconds *float64 `protobuf:"fixed64,210,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3,oneof" json:"time_limit_seconds,omitempty"`
-	// Versions of its workload that began after the run, with at least the next and the newest, as the JSON that an export writes. The daemon sets it in lists of runs.
+	// Versions of its workload that began after the run, with at least the next and the newest, and then its own, as the JSON that an export writes. The daemon sets it in lists of runs.
 	LaterVersions *string `protobuf:"bytes,80,opt,name=later_versions,json=laterVersions,proto3,oneof" json:"later_versions,omitempty"`
 	// The run's job or topic is retracted. The daemon sets it in lists of runs.
 	Retracted *bool `protobuf:"varint,81,opt,name=retracted,proto3,oneof" json:"retracted,omitempty"`
