@@ -152,7 +152,10 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	case map[string]any:
 		for key, v := range w {
 			wasLeftEmpty := key == "stop_reason" && v == "" && strings.Contains(path, "search list") // up to 0.15.0
-			covers(t, path+"."+key, v, got.(map[string]any)[key], values && key != computationTime && !wasLeftEmpty)
+			now := got.(map[string]any)[key]
+			// Up to 0.15.0, that list did not end with the run's own version.
+			addsOwnVersion := key == "later_versions" && strings.HasPrefix(fmt.Sprint(now), strings.TrimSuffix(fmt.Sprint(v), "]}")+",")
+			covers(t, path+"."+key, v, now, values && key != computationTime && !wasLeftEmpty && !addsOwnVersion)
 		}
 	case []any:
 		g := got.([]any)
