@@ -19,9 +19,9 @@ type versionRow struct {
 // versions returns nothing for a job with only one.
 func (s *site) versions(ctx context.Context, job string) (rows []versionRow) {
 	res, _ := call(ctx, s.details.GetJob, &karasuv1.GetJobRequest{Job: job, WithoutPublication: true})
-	for i, w := range res.GetDetails().GetWorkloads() {
+	for _, w := range res.GetDetails().GetWorkloads() {
 		for _, v := range slices.Backward(w.GetVersions()) {
-			isCurrent := i == 0 && v.GetNumber() == report.CurrentVersion(w)
+			isCurrent := w.GetCurrent() && v.GetNumber() == report.CurrentVersion(w)
 			rows = append(rows, versionRow{v, report.JobLabels(w.GetLabels()), report.VersionStart(v), isCurrent})
 		}
 	}

@@ -28,3 +28,26 @@ func TestAJobsPageShowsItsVersions(t *testing.T) {
 		}
 	}
 }
+
+// Dated runs with input sizes answer together whatever their dataset, but a version of one dataset leaves the other alone.
+func TestInterleavedDatasetsKeepTheirOwnVersions(t *testing.T) {
+	d, runs := newDaemon(t, "acme"), daily("orders", 0, 12, 600)
+	for i := range runs {
+		runs[i].Workload.Dataset = []string{"east", "west"}[i%2]
+	}
+	d.store(t, runs)
+	changes := client.Service(d.conn, karasuv1connect.NewJobServiceClient)
+	for _, first := range []int{4, 7, 10} {
+		selected := &karasuv1.JobLabels{Dataset: runs[first].Workload.Dataset}
+		call(t, changes.UpdateJob, &karasuv1.UpdateJobRequest{Job: "orders", Workload: selected, NewVersion: true, SinceUnixMillis: wire.FromTime(runs[first].Start)})
+	}
+	table := login(t, d.Server).text(t, "job?name=orders", `id="versions"`, "</section>")
+	for _, row := range []string{
+		`"west" 2 current 2025-03-08 3 `, `"west" 1 - 3`,
+		`"east" 3 current 2025-03-11 1 `, `"east" 2 2025-03-05 3 `, `"east" 1 - 2`,
+	} {
+		if !strings.Contains(table, row) {
+			t.Errorf("the page lacks %s: %s", row, table)
+		}
+	}
+}

@@ -58,12 +58,10 @@ func (s Service) describe(ctx context.Context, name string) (*karasuv1.JobDetail
 	return out, nil
 }
 
-func workloadsOf(rest jobs.Job) (out []*karasuv1.JobWorkload) {
-	for len(rest.Runs) > 0 && len(out) < maxWorkloads {
-		w, _ := rest.Identify(model.Workload{})
-		var part jobs.Job
-		part, rest = rest.Divide(w)
-		listed := &karasuv1.JobWorkload{Labels: labelsOf(part, w), Current: len(out) == 0, Versions: part.Versions(w)}
+func workloadsOf(j jobs.Job) (out []*karasuv1.JobWorkload) {
+	for _, entry := range j.List(maxWorkloads) {
+		part := entry.Part
+		listed := &karasuv1.JobWorkload{Labels: labelsOf(part, entry.Workload), Current: entry.IsCurrent, Versions: entry.Versions}
 		for i := range part.Runs {
 			if part.HasBorrowedLabels(&part.Runs[i]) {
 				listed.BorrowedRuns++

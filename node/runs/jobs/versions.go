@@ -73,12 +73,19 @@ func (j Job) starts() []*karasuv1.StoredVersion {
 	})
 }
 
-// timelines returns a function that finds the timeline of a run's workload.
-func (j Job) timelines() func(*model.Run) timeline {
+// coveredBy returns a test for the runs whose timeline has a start.
+func (j Job) coveredBy(start *karasuv1.StoredVersion) func(*model.Run) bool {
+	return j.familyOf(wire.ToLabels("", start.GetWorkload()))
+}
+
+// timelineFinder returns the timeline of a run's workload.
+type timelineFinder func(*model.Run) timeline
+
+func (j Job) timelines() timelineFinder {
 	all := j.starts()
 	covers := make([]func(*model.Run) bool, len(all))
 	for i, start := range all {
-		covers[i] = j.familyOf(wire.ToLabels("", start.GetWorkload()))
+		covers[i] = j.coveredBy(start)
 	}
 	return func(r *model.Run) (own timeline) {
 		for i, start := range all {
@@ -95,9 +102,7 @@ func (j Job) timelineOf(w model.Workload) timeline {
 		return nil
 	}
 	part, _ := j.Divide(w)
-	return slices.DeleteFunc(j.starts(), func(start *karasuv1.StoredVersion) bool {
-		return len(part.where(j.familyOf(wire.ToLabels("", start.GetWorkload())))) == 0
-	})
+	return j.timelineOfRuns(part.Runs)
 }
 
 // standing returns a function that says whether a run describes the job as it is now, or else why not.
@@ -126,33 +131,6 @@ func (j Job) WithoutEarlierVersions() []model.Run {
 func (j Job) HasEarlierVersion(runs []model.Run) bool {
 	standing := j.standing()
 	return slices.ContainsFunc(runs, func(r model.Run) bool { return standing(&r) == history.EarlierVersion })
-}
-
-// Versions describes those of a workload, oldest first.
-func (j Job) Versions(w model.Workload) []*karasuv1.JobVersion {
-	starts, out := j.timelineOf(w), []*karasuv1.JobVersion{{}}
-	for _, start := range starts {
-		if start.ResumesUnixMillis == nil {
-			out = append(out, &karasuv1.JobVersion{StartUnixMillis: start.GetStartUnixMillis(), Reason: start.GetReason()})
-		}
-	}
-	part, _ := j.Divide(w)
-	runs := map[float64]uint32{}
-	for i := range part.Runs {
-		r := &part.Runs[i]
-		if isSetAside := r.Doubts.Has(model.DoubtReplaced) || j.isUnchecked(r); isSetAside {
-			continue
-		}
-		for _, version := range starts.versionsOf(r) {
-			runs[version]++
-		}
-	}
-	for i, version := range out {
-		version.Number = uint32(i + 1)
-		version.Runs = runs[version.GetStartUnixMillis()]
-		version.Current = version.GetStartUnixMillis() == starts.current()
-	}
-	return out
 }
 
 // WorkSince returns when a workload's version last changed, or when the user chose the workload if that was later.

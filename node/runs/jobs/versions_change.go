@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -49,14 +50,19 @@ func (l *Loader) BeginVersion(ctx context.Context, v NewVersion) error {
 }
 
 // UseVersion makes one of a workload's versions current again, together with the command and the sizing that its trials
-// had. The error wraps [model.ErrInvalid] if there is no such version.
+// had. The error wraps [model.ErrInvalid] if there is no such version, or if the number means another for each dataset.
 func (l *Loader) UseVersion(ctx context.Context, j Job, w model.Workload, number int, now time.Time) error {
-	all := j.Versions(w)
+	all, groups := j.Versions(w), j.byDataset(w)
+	_, hasOwnNumbers := groups[w.WholeRun().Dataset]
+	if isAmbiguous := !hasOwnNumbers && len(groups) > 1 && number > 1; isAmbiguous {
+		return &model.FieldError{Field: "job", Problem: fmt.Sprintf("%q has separate versions for each dataset; select one with --dataset", w.Job)}
+	}
 	if number > len(all) {
 		return &model.FieldError{Field: "job", Problem: fmt.Sprintf("%q has no version %d; karasu jobs show lists its versions", w.Job, number)}
 	}
 	wanted := all[number-1]
-	if wanted.GetCurrent() {
+	isOnOtherVersion := func(runs []model.Run) bool { return j.timelineOfRuns(runs).current() != wanted.GetStartUnixMillis() }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(groups)), isOnOtherVersion) {
 		return nil
 	}
 	if err := l.addStart(ctx, j, NewVersion{Workload: w, Start: now}, new(wanted.GetStartUnixMillis())); err != nil {
