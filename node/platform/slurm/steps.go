@@ -1,12 +1,14 @@
 package slurm
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 const (
@@ -14,10 +16,8 @@ const (
 	// Accounting hears of a step's end a moment after the controller, so it is asked up to accountingLooks times.
 	accountingLooks = 5
 	accountingPause = time.Second
-	// endSlack is how much earlier than its job a step may be recorded as ended with it, since the times are whole seconds.
-	endSlack = time.Second
 
-	exitInterrupted, exitKilled, exitTerminated = exitSignal + 2, exitSignal + 9, exitSignal + 15
+	exitKilled, exitTerminated = exitSignal + 9, exitSignal + 15
 )
 
 // stepKind tells the rows of sacct apart.
@@ -37,6 +37,8 @@ type step struct {
 	seconds, cpuSeconds, busyGPUs float64
 	tasks, nodes, exitCode        int
 	state                         string
+	// signal has a meaning only for a killed step.
+	signal int
 	// isExtern is true for the step that holds adopted processes. It may end long after its job.
 	isExtern bool
 	// lacksCode is true for a cancelled step whose exit code a busy Slurm has not recorded. It counts as killed.
@@ -85,6 +87,7 @@ func parseSteps(lines []string) (steps []step) {
 		if s.lacksCode = s.kind == launchedStep && s.state == "CANCELLED" && fields[4] == ""; s.lacksCode {
 			s.exitCode = exitKilled
 		}
+		s.signal = allocation.SignalOf(fields[4])
 		s.seconds, _ = parseElapsed(fields[1])
 		wholeSeconds, _, _ := strings.Cut(fields[5], ".")
 		s.cpuSeconds, _ = parseElapsed(wholeSeconds)
@@ -99,39 +102,26 @@ func parseSteps(lines []string) (steps []step) {
 	return steps
 }
 
-// isLong reports whether the step ran for most of its job's time.
-func (s step) isLong(job Status) bool { return 2*s.seconds > job.ElapsedSeconds }
-
-// wasServer reports whether the step ran until the script cancelled it or ended, as the workers of Ray, Dask or Spark do.
-// A program that is killed is CANCELLED too, but by nobody, and before its job ends.
-func (s step) wasServer(jobEnd time.Time) bool {
-	if strings.HasPrefix(s.state, "CANCELLED by") {
-		return true
-	}
-	if s.end.IsZero() || jobEnd.IsZero() {
-		return false
-	}
-	outlastedJob := s.state == "CANCELLED" && s.end.After(jobEnd)
-	wasTerminatedWithJob := s.exitCode == exitTerminated && jobEnd.Sub(s.end) <= endSlack
-	return outlastedJob || wasTerminatedWithJob
+func (s step) accounted() allocation.Step {
+	return allocation.Step{Span: allocation.Span{Seconds: s.seconds, End: s.end}, State: s.state, Signal: s.signal}
 }
 
 // forgiveKills makes the steps that a stand-in has killed count as completed, so that their tasks are counted.
 func forgiveKills(steps []step) {
 	for i := range steps {
-		if s := &steps[i]; s.exitCode == exitKilled && strings.HasPrefix(s.state, "CANCELLED") {
-			s.exitCode = 0
+		if s := &steps[i]; s.exitCode == exitKilled && s.accounted().WasKilled() {
+			s.exitCode, s.state = 0, "COMPLETED"
 		}
 	}
 }
 
 func (r *Record) addSteps(steps []step, job Status) {
 	var launched []step
-	var jobEnd time.Time
+	whole := allocation.Span{Seconds: job.ElapsedSeconds}
 	r.StepLackedMemory = job.stepLackedMemory
 	for _, s := range steps {
 		if s.kind == wholeJob {
-			jobEnd = s.end
+			whole.End = s.end
 			continue
 		}
 		r.CPUSeconds += s.cpuSeconds
@@ -143,27 +133,33 @@ func (r *Record) addSteps(steps []step, job Status) {
 		}
 	}
 	for _, s := range launched {
-		if s.exitCode == 0 && s.isLong(job) {
+		if s.exitCode == 0 && s.accounted().IsMostOf(whole) {
 			r.Tasks += s.tasks
 			r.TaskNodes += s.nodes
 		}
 	}
 	r.PeakMiB = peakMiB(steps)
-	r.FailedStepCode = failedStepCode(launched, job, jobEnd)
+	r.FailedStepCode = failedStepCode(launched, job, whole)
 }
 
 // failedStepCode returns the highest exit code of the steps that failed, or 0. It needs both of Slurm's records: the
 // controller does not hear of steps under the step manager, and accounting may be missing or late.
-func failedStepCode(launched []step, job Status, jobEnd time.Time) (code int) {
-	programCompleted := slices.ContainsFunc(launched, func(s step) bool { return s.exitCode == 0 && s.isLong(job) })
+func failedStepCode(launched []step, job Status, whole allocation.Span) (code int) {
+	var completed []allocation.Span
+	for _, s := range launched {
+		if s.exitCode == 0 && !s.accounted().WasKilled() {
+			completed = append(completed, s.accounted().Span)
+		}
+	}
 	for _, s := range launched {
 		if s.lacksCode && job.StepExitCode == exitTerminated { // the controller has heard more
-			s.exitCode = exitTerminated
+			s.exitCode, s.signal = exitTerminated, exitTerminated-exitSignal
 		}
-		wasSignalled := slices.Contains([]int{exitInterrupted, exitKilled, exitTerminated}, s.exitCode)
-		wasMonitor := programCompleted && wasSignalled && s.isLong(job)
-		if !wasMonitor && !s.wasServer(jobEnd) {
+		switch accounted := s.accounted(); {
+		case !accounted.WasKilled():
 			code = max(code, s.exitCode)
+		case allocation.JudgeKill(accounted, whole, completed) != allocation.KilledHelper: // an unclear case fails, since a trial can be repeated
+			code = max(code, cmp.Or(s.exitCode, exitKilled))
 		}
 	}
 	isAccounted := slices.ContainsFunc(launched, func(s step) bool { return s.exitCode == job.StepExitCode })

@@ -27,6 +27,11 @@ func TestWhichStepsFailAJob(t *testing.T) {
 		"a terminated server without one": {[]string{"7.0|00:01:00|4|4||||CANCELLED|" + atEnd}, 143, 0},
 		"a program terminated early":      {[]string{"7.0|00:00:02|4|4|0:15|||CANCELLED|" + early}, 143, 143},
 		"a crash under the step manager":  {[]string{"7.0|00:01:00|4|4|3:0|||FAILED|" + later}, 0, 3},
+		"a step that exits with 137":      {[]string{"7.0|00:01:00|1|1|137:0|||FAILED|" + atEnd, solver}, 137, 137},
+		"a step that exits with 143":      {[]string{"7.0|00:01:00|4|4|143:0|||FAILED|" + atEnd}, 143, 143},
+		"a kill with the exit code 0":     {[]string{"7.0|00:01:00|4|4|0:0|||CANCELLED|" + atEnd}, 0, 137},
+		"SIGTERM at an unknown time":      {[]string{"7.0|00:01:00|4|4|0:15|||CANCELLED|Unknown"}, 143, 143},
+		"a server without a known end":    {[]string{"7.0|00:01:30|4|4|0:9|||CANCELLED|Unknown"}, 137, 0},
 		"a crash without accounting":      {nil, 3, 3},
 		"a server without accounting":     {nil, 143, 0},
 	} {
@@ -40,6 +45,15 @@ func TestWhichStepsFailAJob(t *testing.T) {
 		if hasSolver := len(c.steps) == 2; r.FailedStepCode != c.want || hasSolver != (r.Tasks == 8) {
 			t.Errorf("%s: got %+v, want the exit code %d", name, r, c.want)
 		}
+	}
+}
+
+func TestTheKillsOfAStandInCountAsCompleted(t *testing.T) {
+	var r Record
+	steps := parseSteps([]string{"7|00:01:00||1|0:0|||COMPLETED||||", "7.0|00:00:58|8|1|0:9|||CANCELLED||||"})
+	forgiveKills(steps)
+	if r.addSteps(steps, Status{ElapsedSeconds: 60}); r.FailedStepCode != 0 || r.Tasks != 8 {
+		t.Errorf("got %+v", r)
 	}
 }
 

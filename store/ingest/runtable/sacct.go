@@ -10,6 +10,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 // isSacctHeader recognises a dump of sacct by its columns, even if it lacks a size or is from sacct --json.
@@ -111,62 +112,55 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	}
 }
 
-// endingOfKilled judges the cancelled steps of a completed job, as a study does with a trial. Such a step was the program,
-// unless it was a server, which runs until its job ends, or a monitor, which is stopped once the program has completed.
+// endingOfKilled combines what [allocation.JudgeKill] says of each killed step of a completed job.
 func (s *stepEndings) endingOfKilled(job []string, launched [][]string) (ending model.StepEnding) {
-	if !slices.ContainsFunc(launched, func(step []string) bool { return strings.HasPrefix(value(step, s.stateAt), "CANCELLED") }) {
+	wasKilled := func(record []string) bool { return allocation.Step{State: value(record, s.stateAt)}.WasKilled() }
+	if !slices.ContainsFunc(launched, wasKilled) {
 		return 0
 	}
-	jobSeconds, jobEnd := s.timesOf(job)
-	isLong := func(step []string) bool {
-		seconds, _ := s.timesOf(step)
-		return 2*seconds > jobSeconds
+	var killed []allocation.Step
+	var completed []allocation.Span
+	for _, record := range launched {
+		switch step := s.stepOf(record); {
+		case step.WasKilled():
+			killed = append(killed, step)
+		case step.State == "COMPLETED":
+			completed = append(completed, step.Span)
+		}
 	}
-	programCompleted := slices.ContainsFunc(launched, func(step []string) bool { return value(step, s.stateAt) == "COMPLETED" && isLong(step) })
-	exitAt, hasExitCodes := s.plan.raw["exitcode"]
-	for _, step := range launched {
-		state := value(step, s.stateAt)
-		if !strings.HasPrefix(state, "CANCELLED") {
-			continue
-		}
-		signal := ""
-		if hasExitCodes {
-			_, signal, _ = strings.Cut(value(step, exitAt), ":")
-		}
-		seconds, end := s.timesOf(step)
-		knowsEnds := !end.IsZero() && !jobEnd.IsZero()
-		// The times are whole seconds, so a step that ends with its job may be recorded one earlier.
-		endedWithJob := knowsEnds && jobEnd.Sub(end) <= time.Second
-		outlastedJob := knowsEnds && end.After(jobEnd) || seconds > jobSeconds
-		wasServer := strings.HasPrefix(state, "CANCELLED by") || outlastedJob || signal == terminated && endedWithJob
-		wasMonitor := programCompleted && isLong(step) && slices.Contains([]string{"", "2", "9", terminated}, signal)
-		lacksEvidence := !hasExitCodes && (endedWithJob || !knowsEnds) || signal == terminated && !knowsEnds
-		switch {
-		case wasServer, wasMonitor:
+	whole := s.spanOf(job)
+	for _, step := range killed {
+		switch allocation.JudgeKill(step, whole, completed) {
+		case allocation.KilledHelper:
 			ending = cmp.Or(ending, model.StepExcused)
-		case lacksEvidence:
+		case allocation.KilledEither:
 			ending = model.StepSignalled
-		default:
+		case allocation.KilledProgram:
 			return model.StepFailed
 		}
 	}
 	return ending
 }
 
-// terminated is SIGTERM, with which Slurm ends the steps that outlast their script.
-const terminated = "15"
+func (s *stepEndings) stepOf(record []string) allocation.Step {
+	step := allocation.Step{Span: s.spanOf(record), State: value(record, s.stateAt), Signal: allocation.UnknownSignal}
+	if at, hasExitCodes := s.plan.raw["exitcode"]; hasExitCodes {
+		step.Signal = allocation.SignalOf(value(record, at))
+	}
+	return step
+}
 
-// timesOf returns the runtime and the end of a job or a step. Each is zero if it is unknown.
-func (s *stepEndings) timesOf(record []string) (seconds float64, end time.Time) {
+// spanOf returns the runtime and the end of a job or a step.
+func (s *stepEndings) spanOf(record []string) (span allocation.Span) {
 	p := s.plan
 	start, _ := p.start(plainName(p.get(record, "start")))
-	seconds, _ = p.runtime(record, start, model.OK)
+	span.Seconds, _ = p.runtime(record, start, model.OK)
 	if cell := value(record, p.endAt); !units.IsNull(cell) {
-		end, _ = p.start(cell)
+		span.End, _ = p.start(cell)
 	} else if !start.IsZero() {
-		end = start.Add(time.Duration(seconds * float64(time.Second)))
+		span.End = start.Add(time.Duration(span.Seconds * float64(time.Second)))
 	}
-	return seconds, end
+	return span
 }
 
 // isSignalled reports whether an exit code such as 0:9 has a signal.

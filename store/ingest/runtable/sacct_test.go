@@ -106,6 +106,8 @@ func TestAKilledStepIsNoSuccessUnlessItWasAMonitorOrAServer(t *testing.T) {
 		"a cancelled server":    {step("CANCELLED by 1000", "0:9", "09:00"), model.StepExcused},
 		"a server that is left": {step("CANCELLED", "0:9", "10:03"), model.StepExcused},
 		"a terminated server":   {step("CANCELLED", "0:15", "10:00"), model.StepExcused},
+		"an exit with 143":      {step("FAILED", "143:0", "10:00"), model.StepFailed},
+		"the exit code 0":       {step("CANCELLED", "0:0", "10:00"), model.StepFailed},
 		"no killed step":        {step("COMPLETED", "0:0", "09:50"), 0},
 	} {
 		if r := validRuns(t, job+c.steps)[0]; r.Allocation.Steps != c.want || (r.Outcome == model.Failed) != (c.want == model.StepFailed) {
