@@ -48,7 +48,7 @@ func (v searchView) Chart() *chart.Chart {
 			continue
 		}
 		at := chart.Point{X: float64(c.GetScaleOut()), Y: p.GetRuntimeSeconds()}
-		if sameSize(c, v.GetIncumbent().GetConfiguration()) {
+		if v.isBest(c) {
 			best = append(best, at)
 		}
 		low, high := p.GetRuntimeLowSeconds(), p.GetRuntimeHighSeconds()

@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"strings"
 	"testing"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -40,6 +41,44 @@ func (d *daemon) testSearch(t *testing.T, b *browser) {
 	b.await("$(%q)", `#curve [data-tip^="8 × m6i.xlarge"]`)
 	b.follow("The job", "Its search")
 	b.see("h1", job)
+}
+
+func TestASearchInDoubtHasNoResultUntilItsRunsAreConfirmed(t *testing.T) {
+	d := newDaemon(t, "acme")
+	user := login(t, d.Server)
+	d.storeDoubtfulJob(t, "kept")
+	inProduction := daily("kept", 4, 5, 4000)
+	for i := range inProduction {
+		inProduction[i].Configuration.ScaleOut = 16
+	}
+	d.store(t, inProduction)
+	for job, lead := range map[string]string{"new": "No size is recommended", "kept": "Keep 16 × m5.xlarge"} {
+		call(t, d.api.StartSearch, &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{
+			Workload:     &karasuv1.Workload{Job: job, Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sql"},
+			MachineTypes: []string{"m5.xlarge"}, ScaleOuts: []uint32{2, 4, 8, 16},
+		}})
+		for _, nodes := range map[string][]uint32{"new": {16, 4, 2}}[job] { // it is slower on more nodes, like the other
+			c := &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: nodes}
+			call(t, d.api.ReportRun, &karasuv1.ReportRunRequest{Job: job, Configuration: c, RuntimeSeconds: 250 * float64(nodes), Outcome: karasuv1.Outcome_OUTCOME_OK})
+		}
+		call(t, d.api.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: job, AtLimit: true})
+
+		page := "search?name=" + job
+		check := func(isInDoubt bool) {
+			_, body := user.fetch(t, page, "")
+			tile := user.text(t, page, `id="best"`, "</div>")
+			if strings.Contains(tile, "2 × m5.xlarge") == isInDoubt || strings.Contains(body, ">best<") == isInDoubt {
+				t.Errorf("%s, in doubt: %t; the tile or the badge is wrong: %s", job, isInDoubt, tile)
+			}
+			headline := lead + ", because the job's runs are in doubt. They suggest 2 × m5.xlarge."
+			if text := user.text(t, page, "<main", "</main>"); strings.Contains(text, headline) != isInDoubt {
+				t.Errorf("%s, in doubt: %t; the page says: %s", job, isInDoubt, text)
+			}
+		}
+		check(true)
+		user.fetch(t, "job", "name="+job+"&do=confirm", "Origin", user.origin)
+		check(false)
+	}
 }
 
 // TestBrowserShowsAFinishedSearch also takes the picture for make screenshot. All of its runs are synthetic.
