@@ -87,7 +87,7 @@ func parseSteps(lines []string) (steps []step) {
 		if s.lacksCode = s.kind == launchedStep && s.state == "CANCELLED" && fields[4] == ""; s.lacksCode {
 			s.exitCode = exitKilled
 		}
-		s.signal = allocation.SignalOf(fields[4])
+		s.signal = allocation.SignalOf(s.state, fields[4])
 		s.seconds, _ = parseElapsed(fields[1])
 		wholeSeconds, _, _ := strings.Cut(fields[5], ".")
 		s.cpuSeconds, _ = parseElapsed(wholeSeconds)
@@ -109,8 +109,8 @@ func (s step) accounted() allocation.Step {
 // forgiveKills makes the steps that a stand-in has killed count as completed, so that their tasks are counted.
 func forgiveKills(steps []step) {
 	for i := range steps {
-		if s := &steps[i]; s.exitCode == exitKilled && s.accounted().WasKilled() {
-			s.exitCode, s.state = 0, "COMPLETED"
+		if s := &steps[i]; s.exitCode == exitKilled && s.accounted().WasCancelled() {
+			s.exitCode, s.signal, s.state = 0, 0, "COMPLETED"
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package allocation
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +10,8 @@ import (
 
 // The signals with which a script or Slurm stops a step. Slurm sends SIGTERM to the steps that outlast their script.
 const sigint, sigkill, sigterm = 2, 9, 15
+
+var stopSignals = []int{sigint, sigkill, sigterm}
 
 // UnknownSignal is the [Step.Signal] in a dump that has no column of exit codes.
 const UnknownSignal = -1
@@ -30,21 +33,27 @@ type Step struct {
 	Span
 	// State is Slurm's word, such as "CANCELLED by 1000".
 	State string
-	// Signal is the second number of its exit code, as in 0:9.
+	// Signal has ended it, according to [SignalOf].
 	Signal int
 }
 
-// WasKilled reports whether a signal or a cancellation ended the step. One that exits with a code such as 143 has failed instead.
-func (s Step) WasKilled() bool { return strings.HasPrefix(s.State, "CANCELLED") }
+// WasCancelled reports whether Slurm itself has recorded the step as killed.
+func (s Step) WasCancelled() bool { return strings.HasPrefix(s.State, "CANCELLED") }
 
-// SignalOf returns the [Step.Signal] of a killed step's exit code. A busy Slurm may record none, which counts as SIGKILL.
-func SignalOf(exitCode string) int {
-	if exitCode == "" {
+// WasKilled also covers a step that has caught its signal, as a JVM does before it exits with 143.
+func (s Step) WasKilled() bool { return s.WasCancelled() || slices.Contains(stopSignals, s.Signal) }
+
+// SignalOf returns the signal in an exit code such as 0:9 or 137:0, or 0. A busy Slurm may record no code
+// for a step that it has cancelled, which counts as SIGKILL.
+func SignalOf(state, exitCode string) int {
+	if exitCode == "" && (Step{State: state}).WasCancelled() {
 		return sigkill
 	}
-	_, text, _ := strings.Cut(exitCode, ":")
-	signal, _ := strconv.Atoi(text)
-	return signal
+	const exitBySignal = 128
+	first, second, _ := strings.Cut(exitCode, ":")
+	code, _ := strconv.Atoi(first)
+	signal, _ := strconv.Atoi(second)
+	return cmp.Or(signal, max(code-exitBySignal, 0))
 }
 
 // Kill is what a killed step means for its run.
@@ -70,13 +79,14 @@ func JudgeKill(killed Step, job Span, completed []Span) Kill {
 	knowsEnds := !killed.End.IsZero() && !job.End.IsZero()
 	endedWithJob := knowsEnds && job.End.Sub(killed.End) <= endSlack
 	outlastedJob := knowsEnds && killed.End.After(job.End) || !knowsEnds && killed.Seconds > job.Seconds
-	wasServer := strings.HasPrefix(killed.State, "CANCELLED by") || outlastedJob || killed.Signal == sigterm && endedWithJob
+	shutDown := killed.Signal == sigterm || killed.Signal == 0 // it may catch SIGTERM and exit cleanly
+	wasServer := strings.HasPrefix(killed.State, "CANCELLED by") || killed.WasCancelled() && outlastedJob || shutDown && endedWithJob
 
 	programCompleted := slices.ContainsFunc(completed, func(step Span) bool { return step.IsMostOf(job) })
-	wasStopped := slices.Contains([]int{sigint, sigkill, sigterm, UnknownSignal}, killed.Signal)
+	wasStopped := slices.Contains(stopSignals, killed.Signal) || shutDown || killed.Signal == UnknownSignal
 	wasMonitor := programCompleted && wasStopped && killed.IsMostOf(job)
 
-	mayBeTerminated := killed.Signal == sigterm || killed.Signal == UnknownSignal
+	mayBeTerminated := killed.WasCancelled() && (killed.Signal == sigterm || killed.Signal == UnknownSignal)
 	switch {
 	case wasServer, wasMonitor:
 		return KilledHelper

@@ -89,19 +89,17 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 		}
 		// The step extern holds what others have started on the job's nodes, so it can only explain a failure.
 		isExternOfCompletedJob := step == "extern" && own == "COMPLETED"
-		if !isExternOfCompletedJob {
+		switch {
+		case !isWord(step):
+			launched = append(launched, row.record)
+		case !isExternOfCompletedJob:
 			rank = max(rank, slices.Index(endingsByPrecedence, value(row.record, s.stateAt)))
 		}
-		if !isWord(step) {
-			launched = append(launched, row.record)
-		}
 	}
-	state, ending := endingsByPrecedence[rank], model.StepEnding(0)
-	if state == "COMPLETED" {
-		ending = s.endingOfKilled(job.record, launched)
-	}
-	if ending == model.StepFailed {
-		state = "FAILED"
+	ending, launchedRank := s.endingOfLaunched(job.record, launched)
+	state := endingsByPrecedence[max(rank, launchedRank)]
+	if state != "COMPLETED" {
+		ending = 0
 	}
 	if state != own {
 		job.record[s.stateAt], ending = state, model.StepFailed
@@ -112,20 +110,22 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	}
 }
 
-// endingOfKilled combines what [allocation.JudgeKill] says of each killed step of a completed job.
-func (s *stepEndings) endingOfKilled(job []string, launched [][]string) (ending model.StepEnding) {
-	wasKilled := func(record []string) bool { return allocation.Step{State: value(record, s.stateAt)}.WasKilled() }
-	if !slices.ContainsFunc(launched, wasKilled) {
-		return 0
+// endingOfLaunched returns what a job's killed steps show, and the highest position in [endingsByPrecedence] that
+// its steps give it. A monitor or a server gives it none.
+func (s *stepEndings) endingOfLaunched(job []string, launched [][]string) (ending model.StepEnding, rank int) {
+	if !slices.ContainsFunc(launched, func(record []string) bool { return value(record, s.stateAt) != "COMPLETED" }) {
+		return 0, 0
 	}
 	var killed []allocation.Step
 	var completed []allocation.Span
 	for _, record := range launched {
 		switch step := s.stepOf(record); {
-		case step.WasKilled():
-			killed = append(killed, step)
 		case step.State == "COMPLETED":
 			completed = append(completed, step.Span)
+		case step.WasKilled() && step.State != "OUT_OF_MEMORY":
+			killed = append(killed, step)
+		default:
+			rank = max(rank, slices.Index(endingsByPrecedence, step.State))
 		}
 	}
 	whole := s.spanOf(job)
@@ -136,16 +136,16 @@ func (s *stepEndings) endingOfKilled(job []string, launched [][]string) (ending 
 		case allocation.KilledEither:
 			ending = model.StepSignalled
 		case allocation.KilledProgram:
-			return model.StepFailed
+			rank = max(rank, slices.Index(endingsByPrecedence, "FAILED"), slices.Index(endingsByPrecedence, step.State))
 		}
 	}
-	return ending
+	return ending, rank
 }
 
 func (s *stepEndings) stepOf(record []string) allocation.Step {
 	step := allocation.Step{Span: s.spanOf(record), State: value(record, s.stateAt), Signal: allocation.UnknownSignal}
 	if at, hasExitCodes := s.plan.raw["exitcode"]; hasExitCodes {
-		step.Signal = allocation.SignalOf(value(record, at))
+		step.Signal = allocation.SignalOf(step.State, value(record, at))
 	}
 	return step
 }

@@ -98,17 +98,18 @@ func TestAKilledStepIsNoSuccessUnlessItWasAMonitorOrAServer(t *testing.T) {
 		steps string
 		want  model.StepEnding
 	}{
-		"a killed program":      {step("CANCELLED", "0:9", "09:50"), model.StepFailed},
-		"a segmentation fault":  {step("CANCELLED", "0:11", "10:00"), model.StepFailed},
-		"no exit code":          {step("CANCELLED", "", "04:00"), model.StepFailed},
-		"a short step":          {step("CANCELLED", "0:9", "01:00") + step("COMPLETED", "0:0", "08:00"), model.StepFailed},
-		"a monitor":             {step("CANCELLED", "0:9", "09:50") + step("COMPLETED", "0:0", "09:40"), model.StepExcused},
-		"a cancelled server":    {step("CANCELLED by 1000", "0:9", "09:00"), model.StepExcused},
-		"a server that is left": {step("CANCELLED", "0:9", "10:03"), model.StepExcused},
-		"a terminated server":   {step("CANCELLED", "0:15", "10:00"), model.StepExcused},
-		"an exit with 143":      {step("FAILED", "143:0", "10:00"), model.StepFailed},
-		"the exit code 0":       {step("CANCELLED", "0:0", "10:00"), model.StepFailed},
-		"no killed step":        {step("COMPLETED", "0:0", "09:50"), 0},
+		"a killed program":       {step("CANCELLED", "0:9", "09:50"), model.StepFailed},
+		"a segmentation fault":   {step("CANCELLED", "0:11", "10:00"), model.StepFailed},
+		"no exit code":           {step("CANCELLED", "", "04:00"), model.StepFailed},
+		"a short step":           {step("CANCELLED", "0:9", "01:00") + step("COMPLETED", "0:0", "08:00"), model.StepFailed},
+		"a monitor":              {step("CANCELLED", "0:9", "09:50") + step("COMPLETED", "0:0", "09:40"), model.StepExcused},
+		"a cancelled server":     {step("CANCELLED by 1000", "0:9", "09:00"), model.StepExcused},
+		"a server that is left":  {step("CANCELLED", "0:9", "10:03"), model.StepExcused},
+		"a terminated server":    {step("CANCELLED", "0:15", "10:00"), model.StepExcused},
+		"an exit with 143":       {step("FAILED", "143:0", "10:00"), model.StepExcused},
+		"an early exit with 143": {step("FAILED", "143:0", "04:00"), model.StepFailed},
+		"the exit code 0":        {step("CANCELLED", "0:0", "04:00"), model.StepFailed},
+		"no killed step":         {step("COMPLETED", "0:0", "09:50"), 0},
 	} {
 		if r := validRuns(t, job+c.steps)[0]; r.Allocation.Steps != c.want || (r.Outcome == model.Failed) != (c.want == model.StepFailed) {
 			t.Errorf("%s: got %s with %s", name, r.Outcome, r.Allocation)
