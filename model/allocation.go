@@ -12,7 +12,7 @@ import (
 )
 
 // Allocation is what a run had on all of its nodes, according to its source. The daemon derives the run's size from the
-// allocations of all of its job's runs. It is private, and zero for a run whose source states its size.
+// allocations of all of its job's runs. It is private, and has at most a RunID if the run's source states its size.
 type Allocation struct {
 	// Nodes and CPUs are 0 if they are unknown.
 	Nodes, CPUs int
@@ -23,14 +23,19 @@ type Allocation struct {
 	GPUType string
 	// Unit is the one in which the user has asked to count: "", [NodeUnit], or a part of a node such as [CoreUnit] or 8cpu-1gpu.
 	Unit string
+	// RunID is the ID that the run had before it got its allocation or another unit, or "". Only the daemon stores it.
+	RunID string
 
-	// FromDump is true for a row of Slurm's accounting. The other fields below are set only then.
+	// Part is what each of a table's ranks or workers had, such as 4cpu. Nodes is then 0 unless they fill their nodes.
+	Part string
+	// MayBeCores is true if the table may count physical cores instead of vCPUs.
+	MayBeCores bool
+
+	// FromDump is true for a row of Slurm's accounting. The fields below are set only then.
 	FromDump bool
 	// JobID is Slurm's, or "" if the dump has none. All attempts of a requeued job have the same.
 	JobID string
 	Steps StepEnding
-	// RunID is the ID that the run had before it got its allocation, or "". Only the daemon sets it.
-	RunID string
 }
 
 // Values of [Allocation.Unit].
@@ -61,7 +66,7 @@ var (
 const maxAllocated = MaxScaleOut * MaxAccelerators
 
 // IsKnown reports whether the run's size is derived from its allocation.
-func (a Allocation) IsKnown() bool { return a.Nodes > 0 || a.CPUs > 0 }
+func (a Allocation) IsKnown() bool { return a.Nodes > 0 || a.CPUs > 0 || a.GPUs > 0 }
 
 // Validate checks the ranges and the names.
 func (a Allocation) Validate() error {
@@ -69,11 +74,14 @@ func (a Allocation) Validate() error {
 		return nil
 	}
 	id, err := hex.DecodeString(a.RunID)
+	hasOnlyID := a == Allocation{RunID: a.RunID}
 	switch {
-	case !a.IsKnown(), min(a.Nodes, a.CPUs, a.GPUs) < 0, a.Nodes > MaxScaleOut, max(a.CPUs, a.GPUs) > maxAllocated:
-		return invalid("allocation", "needs up to %d nodes or up to %d CPUs: %s", MaxScaleOut, maxAllocated, Clip(a.String()))
+	case !a.IsKnown() && !hasOnlyID, min(a.Nodes, a.CPUs, a.GPUs) < 0, a.Nodes > MaxScaleOut, max(a.CPUs, a.GPUs) > maxAllocated:
+		return invalid("allocation", "needs up to %d nodes or up to %d CPUs or GPUs: %s", MaxScaleOut, maxAllocated, Clip(a.String()))
 	case a.Unit != "" && !unitName.MatchString(a.Unit):
 		return invalid("allocation", "has an unknown unit: %q", Clip(a.Unit))
+	case a.Part != "" && (a.Part == NodeUnit || !unitName.MatchString(a.Part)):
+		return invalid("allocation", "has an unknown part of a node: %q", Clip(a.Part))
 	case a.Steps < 0 || a.Steps > StepFailed:
 		return invalid("allocation", "has an unknown ending of its steps: %d", int(a.Steps))
 	case a.RunID != "" && (err != nil || len(id) != idBytes || hex.EncodeToString(id) != a.RunID):
@@ -93,13 +101,16 @@ func (a Allocation) String() string {
 	if a.ListsGPUs {
 		values.Set("gpus", strconv.Itoa(a.GPUs))
 	}
+	if a.MayBeCores {
+		values.Set("may_be_cores", "true")
+	}
 	if a.FromDump {
 		values.Set("job_id", a.JobID)
 	}
 	if a.Steps > 0 && a.Steps <= StepFailed {
 		values.Set("steps", stepEndingNames[a.Steps])
 	}
-	for name, text := range map[string]string{"gpu_type": a.GPUType, "unit": a.Unit} {
+	for name, text := range map[string]string{"gpu_type": a.GPUType, "unit": a.Unit, "part": a.Part} {
 		if text != "" {
 			values.Set(name, text)
 		}
@@ -112,6 +123,7 @@ func ParseAllocation(s string) (Allocation, error) {
 	values, err := url.ParseQuery(s)
 	a := Allocation{
 		ListsGPUs: values.Has("gpus"), GPUType: values.Get("gpu_type"), Unit: values.Get("unit"),
+		Part: values.Get("part"), MayBeCores: values.Has("may_be_cores"),
 		FromDump: values.Has("job_id"), JobID: values.Get("job_id"), Steps: StepEnding(slices.Index(stepEndingNames, values.Get("steps"))),
 	}
 	for name, count := range map[string]*int{"nodes": &a.Nodes, "cpus": &a.CPUs, "gpus": &a.GPUs} {
@@ -128,9 +140,6 @@ func ParseAllocation(s string) (Allocation, error) {
 // idInDump is the [Run.ID] of a row of a dump. It does not depend on the run's size or labels.
 func (r Run) idInDump(startUnixMillis int64) string {
 	a := r.Allocation
-	if a.RunID != "" {
-		return a.RunID
-	}
 	b := fmt.Appendf(nil, "karasu-attempt\x00%s\x00%s\x00%d\x00%.0f", r.Workload.Job, a.JobID, startUnixMillis, r.RuntimeSeconds)
 	if a.JobID == "" {
 		b = fmt.Appendf(b, "\x00%d %d %d %s", a.Nodes, a.CPUs, a.GPUs, a.GPUType)

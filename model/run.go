@@ -155,10 +155,14 @@ func ValidateSeconds(field string, s float64) error {
 
 // ID is the hash of everything that tells a run from another: 32 hex digits. The same
 // run imported twice, from whatever source, has the same ID. That of a run with an
-// origin is [OriginID]: it stays when the run is read again, or named anew. That of a row of a dump stays when its size or its labels change.
+// origin is [OriginID]: it stays when the run is read again, or named anew. That of a row of a dump stays when its size or its labels change,
+// and any run keeps its ID when the daemon counts its size in another unit.
 func (r Run) ID() string {
 	if r.Origin != "" {
 		return OriginID(r.Origin)
+	}
+	if r.Allocation.RunID != "" {
+		return r.Allocation.RunID
 	}
 	start := int64(0)
 	if !r.Start.IsZero() {

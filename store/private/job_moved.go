@@ -35,7 +35,7 @@ func Moved(r model.Run, m *karasuv1.StoredMove) model.Run {
 		r.GPUModel = catalog.ModelOfStandIn(size.MachineType)
 	}
 	switch {
-	case m.GetContradiction() != "" && r.Configuration != size && !r.Allocation.IsKnown():
+	case m.GetContradiction() != "" && r.Configuration != size && !r.Allocation.FromDump:
 		// Confirming a table's reading would replace the run, and so end the contradiction.
 		r.Doubts = r.Doubts.Without(model.DoubtGuessedReading).With(model.ParseDoubt(m.GetContradiction()))
 	case r.Workload.Topic() != before.Topic() && len(r.Doubts) == 0:
@@ -138,6 +138,13 @@ func indexLogMoves(records map[string]*karasuv1.StoredJob) map[string][]logMove 
 		slices.SortFunc(moves, func(a, b logMove) int { return cmp.Compare(a.GetUnixMillis(), b.GetUnixMillis()) })
 	}
 	return byName
+}
+
+// hasMoved reports whether a job of this name has ever been renamed or relabelled.
+func (d *DB) hasMoved(job string) bool {
+	d.jobs.mu.RLock()
+	defer d.jobs.mu.RUnlock()
+	return len(d.jobs.logMoves[job]) > 0
 }
 
 // AfterMoves returns the run of a log with the name and the labels that its job has been given since. namesItself is

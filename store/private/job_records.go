@@ -196,9 +196,10 @@ func (t *indexTxn) storeRecord(name string, record *karasuv1.StoredJob) error {
 }
 
 // RunMark identifies a run within its job's record. Unlike its ID, it does not change with the job's name or labels.
-// That of a dump's run does not change with its size either.
+// That of a run with an allocation does not change with its size either.
 func RunMark(r *model.Run) uint64 {
-	text := fmt.Appendf(nil, "%d %.6g %d %d %.0f", r.Configuration.ScaleOut, r.RuntimeSeconds, r.Outcome, order(*r), r.Workload.InputBytes)
+	size := cmp.Or(r.Allocation.GPUs, r.Allocation.CPUs, r.Configuration.ScaleOut)
+	text := fmt.Appendf(nil, "%d %.6g %d %d %.0f", size, r.RuntimeSeconds, r.Outcome, order(*r), r.Workload.InputBytes)
 	if r.Allocation.FromDump {
 		text = fmt.Appendf(nil, "%q %.0f %d", r.Allocation.JobID, r.RuntimeSeconds, order(*r))
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
-// The sizes of runs with an allocation depend on all runs of their job, as [allocation.Sizes] describes. Whatever adds,
+// The sizes of some runs depend on all runs of their job, as [allocation.Sizes] describes. Whatever adds,
 // replaces, relabels or deletes such a job's runs therefore ends with [DB.resize]. Like a move, a change of unit stores
 // its intent first, and then takes steps that can each be repeated.
 
@@ -41,6 +41,14 @@ func newSizer() *sizer {
 	return &sizer{known: map[string]knownShapes{}, isHeld: func(context.Context, string) (bool, error) { return false, nil }}
 }
 
+// catalog returns the machine types from which sizes are derived.
+func (s *sizer) catalog() *catalog.Catalog {
+	if s.machines == nil {
+		return catalog.Builtin()
+	}
+	return s.machines
+}
+
 func (s *sizer) remember(job string, revision uint64, shapes shapeCounts) {
 	const maxKnownJobs = 10_000
 	if len(s.known) >= maxKnownJobs {
@@ -49,7 +57,7 @@ func (s *sizer) remember(job string, revision uint64, shapes shapeCounts) {
 	s.known[job] = knownShapes{revision, shapes}
 }
 
-// UseCatalog names the machine types from which sizes are derived. It must precede any use of runs with an allocation.
+// UseCatalog names the machine types from which sizes are derived, in place of the built-in ones.
 func (d *DB) UseCatalog(machines *catalog.Catalog) {
 	d.sizing.Lock()
 	defer d.sizing.Unlock()
@@ -127,7 +135,7 @@ func (d *DB) sizesOf(job string, stored shapeCounts, further ...*model.Run) (map
 			all[allocation.Stating(infrastructure, name)] = 1
 		}
 	}
-	return allocation.Sizes(slices.Collect(maps.Keys(all)), d.sizing.machines), err
+	return allocation.Sizes(slices.Collect(maps.Keys(all)), d.sizing.catalog()), err
 }
 
 // statedMachineTypes returns those in which a job's search and tuning have stored sizes, which no change of unit converts.
@@ -169,10 +177,16 @@ func changesUnit(sizes map[allocation.Shape]model.Configuration) bool {
 	return false
 }
 
-// resizeJobs is [DB.resize] for those of some jobs that have allocations. It takes the lock itself.
+// mayDeriveSizes reports whether a job has allocations, or runs that may be on stand-ins.
+func (d *DB) mayDeriveSizes(job string) bool {
+	isUnlabelled := func(e *workloadEntry) bool { return e.names.Infrastructure == model.Unlabelled }
+	return d.jobs.get(job).GetAllocated() || slices.ContainsFunc(d.table.matching(Filter{Job: job}), isUnlabelled)
+}
+
+// resizeJobs is [DB.resize] for those of some jobs that need it. It takes the lock itself.
 func (d *DB) resizeJobs(ctx context.Context, jobs ...string) (err error) {
 	for _, job := range jobs {
-		if d.jobs.get(job).GetAllocated() {
+		if d.mayDeriveSizes(job) {
 			d.sizing.Lock()
 			err = errors.Join(err, d.resize(ctx, job))
 			d.sizing.Unlock()
@@ -195,7 +209,7 @@ func (d *DB) resize(ctx context.Context, job string) error {
 	defer d.kv.Notify()
 	err = d.step(ctx, func(t *indexTxn) error {
 		record := t.editRecord(job)
-		record.PendingSizes = true
+		record.Allocated, record.PendingSizes = true, true
 		respell(record, shapes, sizes)
 		return nil
 	})
@@ -216,7 +230,9 @@ func (t *indexTxn) resizeRuns(job string, runs []model.Run, sizes map[allocation
 	for _, r := range runs {
 		if size, isDerived := sizes[allocation.ShapeOf(&r)]; isDerived && size != r.Configuration {
 			resized := r
-			resized.Configuration = size
+			if resized.Configuration = size; resized.ID() != r.ID() {
+				resized.Allocation.RunID = r.ID()
+			}
 			revised = append(revised, revision{r, resized})
 		}
 	}

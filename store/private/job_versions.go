@@ -36,11 +36,11 @@ func IsShared(r *model.Run, version *karasuv1.StoredVersion) bool {
 }
 
 // withoutVersionMark removes an export's mark from a run that its job's record already places before a version.
-func (t *indexTxn) withoutVersionMark(r model.Run) model.Run {
+func withoutVersionMark(r model.Run, record *karasuv1.StoredJob) model.Run {
 	follows := func(v *karasuv1.StoredVersion) bool {
 		return hasLabelsOf(v.GetWorkload(), r.Workload) && Precedes(&r, v)
 	}
-	if statesEarlierVersion(r) && slices.ContainsFunc(t.record(r.Workload.Job).GetVersions(), follows) {
+	if statesEarlierVersion(r) && slices.ContainsFunc(record.GetVersions(), follows) {
 		r.Doubts = r.Doubts.Without(model.DoubtEarlierVersion)
 	}
 	return r

@@ -37,6 +37,9 @@ func (d *DB) ReplaceRuns(ctx context.Context, replacements []Replacement) (Repla
 		return Replaced{}, err
 	}
 	clean, err := validateReplacements(replacements)
+	if err == nil {
+		err = d.placeRows(ctx, clean)
+	}
 	if err != nil {
 		return Replaced{}, err
 	}
@@ -74,6 +77,12 @@ func validateReplacements(replacements []Replacement) ([]Replacement, error) {
 		if clean[i].Runs, err = validate(r.Runs); err != nil {
 			return nil, fmt.Errorf("replacement %d: %w", i+1, err)
 		}
+		for k := range clean[i].Runs {
+			// A client cannot give a run the ID of another.
+			if a := &clean[i].Runs[k].Allocation; r.KeepsOld || !slices.Contains(r.IDs, a.RunID) {
+				a.RunID = ""
+			}
+		}
 	}
 	return clean, nil
 }
@@ -97,6 +106,12 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 			done.Kept = append(done.Kept, kept...)
 			continue
 		}
+		for i := range r.Runs {
+			if a := r.Runs[i].Allocation; a.IsKnown() || a.RunID != "" {
+				record := t.editRecord(r.Runs[i].Workload.Job)
+				record.Allocated, record.PendingSizes = true, true
+			}
+		}
 		if r.KeepsOld {
 			if err := retire(t, found, r.Runs); err != nil {
 				return done, err
@@ -106,16 +121,6 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 		}
 		if err := followReplacement(t, found, r); err != nil {
 			return done, err
-		}
-		for i := range r.Runs {
-			a := &r.Runs[i].Allocation
-			if !slices.Contains(r.IDs, a.RunID) { // a client cannot give a run the ID of another
-				a.RunID = ""
-			}
-			if a.IsKnown() {
-				record := t.editRecord(r.Runs[i].Workload.Job)
-				record.Allocated, record.PendingSizes = true, true
-			}
 		}
 		old, runs = append(old, found...), append(runs, newVersions(found, r.Runs)...)
 	}
@@ -134,7 +139,6 @@ func retire(t *indexTxn, old []oldRun, rows []model.Run) (err error) {
 		err = errors.Join(err, amendRun(t, r.run.ID(), func(r *model.Run) { r.Doubts = r.Doubts.With(model.Doubt{Reason: model.DoubtReplaced}) }))
 	}
 	for i := range rows {
-		rows[i].Allocation.RunID = ""
 		err = errors.Join(err, amendRun(t, rows[i].ID(), func(r *model.Run) { r.Doubts = r.Doubts.Without(model.DoubtReplaced) }))
 	}
 	return err

@@ -80,7 +80,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 
 func addRuns(t *indexTxn, runs []model.Run) (added int, err error) {
 	for _, r := range runs {
-		r = t.withoutVersionMark(r)
+		r = withoutVersionMark(r, t.record(r.Workload.Job))
 		isNew, err := insertRun(t, r)
 		switch {
 		case err != nil:

@@ -100,7 +100,7 @@ func partOf(machine catalog.MachineType, part catalog.Part) string {
 func (s Service) contradictionIn(j stored, m *karasuv1.StoredMove) model.Doubt {
 	for _, r := range j.Runs {
 		moved := private.Moved(r, m)
-		if moved.Configuration == r.Configuration || r.Allocation.IsKnown() { // the doubts of those follow from their allocations
+		if moved.Configuration == r.Configuration || r.Allocation.FromDump { // the doubts of those follow from their allocations
 			continue
 		}
 		machine, _ := s.Advisor.Catalog.Lookup(moved.Workload.Infrastructure, moved.Configuration.MachineType) // it has been checked

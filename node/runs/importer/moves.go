@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -23,27 +24,13 @@ func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
 
 // asMoved gives the rows that were stored before their job was renamed or relabelled the names that they have now, so
 // that importing their table again adds nothing. New rows keep what they state.
-func (im *Importer) asMoved(ctx context.Context, rows []model.Run) []model.Run {
+func (im *Importer) asMoved(ctx context.Context, rows []model.Run) ([]model.Run, error) {
+	moved, err := im.private.MovedRuns(ctx, rows)
 	rows = slices.Clone(rows)
-	for i, row := range rows {
-		if stored, wasMoved := im.movedRun(ctx, row); wasMoved {
-			rows[i] = stored
-		}
+	for i, stored := range moved {
+		rows[i] = stored
 	}
-	return rows
-}
-
-// movedRun returns the stored run of a row, if that has been renamed or relabelled with its job.
-func (im *Importer) movedRun(ctx context.Context, row model.Run) (_ model.Run, wasMoved bool) {
-	if row.Allocation.FromDump { // the store recognises it
-		return row, false
-	}
-	moved := im.private.AfterMoves(row, false)
-	if moved.Configuration == row.Configuration && moved.Workload.Identity() == row.Workload.Identity() {
-		return row, false
-	}
-	stored, err := im.private.GetRun(ctx, moved.ID())
-	return stored, err == nil
+	return rows, err
 }
 
 // FindMovedRows implements the CorrectionService.
@@ -55,11 +42,13 @@ func (im *Importer) FindMovedRows(ctx context.Context, req *connect.Request[kara
 	if err != nil {
 		return nil, err
 	}
+	moved, err := im.private.MovedRuns(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
 	out := new(karasuv1.FindMovedRowsResponse)
-	for i, row := range rows {
-		if _, wasMoved := im.movedRun(ctx, row); wasMoved {
-			out.Positions = append(out.Positions, uint32(i))
-		}
+	for _, i := range slices.Sorted(maps.Keys(moved)) {
+		out.Positions = append(out.Positions, uint32(i))
 	}
 	return connect.NewResponse(out), nil
 }

@@ -643,7 +643,7 @@ func (x *Run) GetAllocation() *RunAllocation {
 // RunAllocation is what a run had on all of its nodes.
 type RunAllocation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 0 is unknown, but one of the two is known.
+	// 0 is unknown. If the GPUs are too, the run's source states its size.
 	Nodes uint32 `protobuf:"varint,1,opt,name=nodes,proto3" json:"nodes,omitempty"`
 	Cpus  uint32 `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	// Known only with lists_gpus.
@@ -653,12 +653,16 @@ type RunAllocation struct {
 	GpuType string `protobuf:"bytes,5,opt,name=gpu_type,json=gpuType,proto3" json:"gpu_type,omitempty"`
 	// The unit in which the user has asked to count: empty, node, or a part of a node such as 1cpu or 8cpu-1gpu.
 	Unit string `protobuf:"bytes,6,opt,name=unit,proto3" json:"unit,omitempty"`
-	// The run is a row of Slurm's accounting. The fields below are set only then.
+	// The run is a row of Slurm's accounting. The next two fields are set only then.
 	FromDump bool       `protobuf:"varint,7,opt,name=from_dump,json=fromDump,proto3" json:"from_dump,omitempty"`
 	JobId    string     `protobuf:"bytes,8,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Steps    StepEnding `protobuf:"varint,9,opt,name=steps,proto3,enum=karasu.v1.StepEnding" json:"steps,omitempty"`
-	// The ID that the run had before it got its allocation. Only the daemon sets it.
-	RunId         string `protobuf:"bytes,10,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	// The ID that the run had before it got its allocation or another unit. Only the daemon sets it.
+	RunId string `protobuf:"bytes,10,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	// What each of a table's ranks or workers had, such as 4cpu. The nodes are then 0 unless those fill them.
+	Part string `protobuf:"bytes,11,opt,name=part,proto3" json:"part,omitempty"`
+	// The table may count physical cores instead of vCPUs.
+	MayBeCores    bool `protobuf:"varint,12,opt,name=may_be_cores,json=mayBeCores,proto3" json:"may_be_cores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -761,6 +765,20 @@ func (x *RunAllocation) GetRunId() string {
 		return x.RunId
 	}
 	return ""
+}
+
+func (x *RunAllocation) GetPart() string {
+	if x != nil {
+		return x.Part
+	}
+	return ""
+}
+
+func (x *RunAllocation) GetMayBeCores() bool {
+	if x != nil {
+		return x.MayBeCores
+	}
+	return false
 }
 
 // InterruptedAttempt is a row of a dump that is no run, because Slurm requeued, preempted or resized its job.
@@ -6510,7 +6528,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\x93\x02\n" +
+	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xc9\x02\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
@@ -6523,7 +6541,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06job_id\x18\b \x01(\tR\x05jobId\x12+\n" +
 	"\x05steps\x18\t \x01(\x0e2\x15.karasu.v1.StepEndingR\x05steps\x12\x15\n" +
 	"\x06run_id\x18\n" +
-	" \x01(\tR\x05runId\"\x92\x01\n" +
+	" \x01(\tR\x05runId\x12\x12\n" +
+	"\x04part\x18\v \x01(\tR\x04part\x12 \n" +
+	"\fmay_be_cores\x18\f \x01(\bR\n" +
+	"mayBeCores\"\x92\x01\n" +
 	"\x12InterruptedAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12*\n" +

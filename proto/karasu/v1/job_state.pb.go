@@ -41,7 +41,7 @@ type StoredJob struct {
 	PendingDeletion bool        `protobuf:"varint,8,opt,name=pending_deletion,json=pendingDeletion,proto3" json:"pending_deletion,omitempty"`
 	// The latest that a search or a production run has sent for each machine type.
 	Billing *BillingRates `protobuf:"bytes,160,opt,name=billing,proto3" json:"billing,omitempty"`
-	// Some runs have an allocation, so their sizes depend on the others.
+	// Some runs have an allocation or have changed their unit, so their sizes depend on the others.
 	Allocated bool `protobuf:"varint,180,opt,name=allocated,proto3" json:"allocated,omitempty"`
 	// The runs are changing their unit. The job is not published until that is complete.
 	PendingSizes bool `protobuf:"varint,181,opt,name=pending_sizes,json=pendingSizes,proto3" json:"pending_sizes,omitempty"`

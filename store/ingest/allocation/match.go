@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 const (
@@ -21,9 +22,18 @@ const (
 )
 
 // Match returns the position of each row's stored run, or [NoMatch]. All are of one job, and no stored run gets two rows.
-// One run of each pair is from a dump. Their sizes and labels do not matter.
-func Match(rows, stored []model.Run) []int {
+// If either is from a dump, their sizes and labels do not matter. Otherwise they may differ only in their unit.
+func Match(rows, stored []model.Run, machines *catalog.Catalog) []int {
 	m := matching{rows: rows, stored: stored, found: slices.Repeat([]int{NoMatch}, len(rows)), isTaken: make([]bool, len(stored))}
+	isOfDump := func(r model.Run) bool { return r.Allocation.FromDump }
+	if slices.ContainsFunc(rows, func(r model.Run) bool { return !isOfDump(r) }) {
+		m.index(keyWithoutSize).pair(func(row, run *model.Run) bool {
+			return !isOfDump(*row) && !isOfDump(*run) && row.Origin == "" && SameSize(ShapeOf(row), ShapeOf(run), machines)
+		})
+	}
+	if !slices.ContainsFunc(rows, isOfDump) && !slices.ContainsFunc(stored, isOfDump) {
+		return m.found
+	}
 	byJobID := m.index(func(r *model.Run) key { return key{text: r.Allocation.JobID} })
 	byRuntime := m.index(func(r *model.Run) key { return key{number: int64(math.Round(r.RuntimeSeconds))} })
 	byStart := m.index(func(r *model.Run) key { return key{number: r.Start.UnixMilli()} })
@@ -63,6 +73,13 @@ type matching struct {
 type key struct {
 	text   string
 	number int64
+}
+
+// keyWithoutSize has all else that tells two rows of a table apart.
+func keyWithoutSize(r *model.Run) key {
+	unsized := *r
+	unsized.Configuration, unsized.Allocation = model.Configuration{}, model.Allocation{}
+	return key{text: unsized.ID()}
 }
 
 // index has the positions of the stored runs with each key.
@@ -166,7 +183,7 @@ func mayHaveSameSize(a, b *model.Run) bool {
 	if b.Allocation.IsKnown() {
 		return !contradicts(had, b.Allocation)
 	}
-	mayBeItsNodes := had.Nodes == 0 && had.CPUs%b.Configuration.ScaleOut == 0
+	mayBeItsNodes := had.Nodes == 0 && max(had.CPUs, had.GPUs)%b.Configuration.ScaleOut == 0
 	return mayBeItsNodes || slices.Contains([]int{had.Nodes, had.CPUs, had.GPUs}, b.Configuration.ScaleOut)
 }
 

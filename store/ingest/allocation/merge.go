@@ -57,6 +57,17 @@ func Merge(stored, row model.Run, replace bool, machines *catalog.Catalog) (merg
 	return merged, isContradicted
 }
 
+// Adopt returns a stored run with the allocation of its table's row, unless it has one. It keeps its ID and its size.
+func Adopt(stored, row model.Run) model.Run {
+	if stored.Allocation.IsKnown() || !row.Allocation.IsKnown() {
+		return stored
+	}
+	a := row.Allocation
+	a.RunID, a.MayBeCores = stored.Allocation.RunID, a.MayBeCores && stored.Doubts.Has(model.DoubtPhysicalCores)
+	stored.Allocation = a
+	return stored
+}
+
 // joined returns a stored allocation with the values that it lacks, and the unit that the user has asked for last.
 func joined(a, row model.Allocation) model.Allocation {
 	a.Nodes, a.CPUs, a.Unit = cmp.Or(a.Nodes, row.Nodes), cmp.Or(a.CPUs, row.CPUs), cmp.Or(row.Unit, a.Unit)
@@ -66,6 +77,7 @@ func joined(a, row model.Allocation) model.Allocation {
 	if a.GPUs > 0 {
 		a.GPUType = cmp.Or(a.GPUType, row.GPUType)
 	}
+	a.Part, a.MayBeCores = "", false // a dump has the CPUs themselves
 	a.FromDump, a.JobID, a.Steps = true, cmp.Or(a.JobID, row.JobID), max(a.Steps, row.Steps)
 	return a
 }

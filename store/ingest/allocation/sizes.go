@@ -15,13 +15,31 @@ type Shape struct {
 	// Size names the run's type of node. Without an allocation, it states a unit instead.
 	Size       model.Configuration
 	Allocation model.Allocation
+	// GPUModel is set only for a run without an allocation on the stand-in gpu.
+	GPUModel string
+	// HasEarlierID is true for a run of a table whose ID does not follow from its present size.
+	HasEarlierID bool
 }
 
 // ShapeOf returns that of a run.
 func ShapeOf(r *model.Run) Shape {
-	a := r.Allocation
+	s := Shape{Infrastructure: r.Workload.Infrastructure, Size: r.Configuration, Allocation: r.Allocation}
+	a := &s.Allocation
+	s.HasEarlierID = a.RunID != "" && !a.FromDump
 	a.JobID, a.Steps, a.RunID = "", 0, ""
-	return Shape{r.Workload.Infrastructure, r.Configuration, a}
+	if a.IsKnown() {
+		return s
+	}
+	a.MayBeCores = r.Doubts.Has(model.DoubtPhysicalCores)
+	if s.Infrastructure == model.Unlabelled && s.Size.MachineType == anyGPU {
+		s.GPUModel = r.GPUModel
+	}
+	return s
+}
+
+// IsDerived reports whether the size of a run depends on its job's other runs.
+func IsDerived(r *model.Run) bool {
+	return r.Allocation.IsKnown() || hasSynonym(r.Workload.Infrastructure, r.Configuration.MachineType)
 }
 
 // Stating returns the shape of a search or a tuning that counts a job's sizes in a machine type.
@@ -29,8 +47,8 @@ func Stating(infrastructure, machineType string) Shape {
 	return Shape{Infrastructure: infrastructure, Size: model.Configuration{MachineType: machineType}}
 }
 
-// Sizes returns the size for each of one job's shapes that has an allocation. The result does not depend on their order,
-// nor on the sizes that those shapes have now, apart from their type of node.
+// Sizes returns the size for each of one job's shapes that [IsDerived]. The result does not depend on their order,
+// nor on the sizes that those with an allocation have now, apart from their type of node.
 //
 // The runs on one type of node share a unit, so that they are one curve. The first rule that applies to a run decides:
 //
@@ -42,10 +60,13 @@ func Stating(infrastructure, machineType string) Shape {
 //  6. All such runs have the same CPUs on each node, and some have several nodes: those CPUs, as in 4xbatch-32cpu.
 //  7. Otherwise: cores.
 //
-// Runs without a machine type get a stand-in, as [onStandIns] describes.
+// A table's ranks are counted in nodes or else as themselves, as [keepsLayout] and [group.countsPhysicalCores] describe.
+// Once a job's tables count parts of one type of node, they do so on all, as the tables themselves do.
+// Runs without a machine type get a stand-in, by [onStandIns] and [withOneName].
 func Sizes(shapes []Shape, machines *catalog.Catalog) map[Shape]model.Configuration {
-	groups, jobHasGPUs := map[[2]string]*group{}, false
+	groups, jobHasGPUs, sizes := map[[2]string]*group{}, false, withOneName(shapes)
 	for _, s := range shapes {
+		s.Size = cmp.Or(sizes[s], s.Size)
 		node := NodeOf(s, machines)
 		key := [2]string{s.Infrastructure, node.Name}
 		if groups[key] == nil {
@@ -54,24 +75,38 @@ func Sizes(shapes []Shape, machines *catalog.Catalog) map[Shape]model.Configurat
 		groups[key].add(s)
 		jobHasGPUs = jobHasGPUs || s.Allocation.GPUs > 0
 	}
-	sizes := map[Shape]model.Configuration{}
+	tablesCountParts := false
 	for _, g := range groups {
 		slices.Sort(g.stated)
 		g.stated = slices.Compact(g.stated)
-		sizeOf := onStandIns(g.runs, g.stated)
-		if g.node.Name != "" {
-			sizeOf = g.onNodes(jobHasGPUs)
-		}
-		for _, s := range g.runs {
-			size := sizeOf(s.Allocation)
-			isUnknownNode := g.node.Name != "" && g.node.VCPUs == 0
-			if isUnknownNode || size.Validate() != nil {
-				size = s.Size
-			}
-			sizes[s] = size
+		g.size(sizes, jobHasGPUs)
+		countsParts := func(s Shape) bool { return !s.Allocation.FromDump && catalog.IsPart(sizes[s].MachineType) }
+		tablesCountParts = tablesCountParts || slices.ContainsFunc(g.runs, countsParts)
+	}
+	for _, g := range groups {
+		if tablesCountParts && !slices.ContainsFunc(g.runs, func(s Shape) bool { return s.Allocation.FromDump }) {
+			g.avoidsNodes = true
+			g.size(sizes, jobHasGPUs)
 		}
 	}
 	return sizes
+}
+
+// size adds the sizes of a group's runs. A run keeps its own if the catalog cannot express what it had.
+func (g *group) size(sizes map[Shape]model.Configuration, jobHasGPUs bool) {
+	sizeOf := onStandIns(g.runs, g.stated)
+	if g.node.Name != "" {
+		sizeOf = g.onNodes(jobHasGPUs)
+	}
+	for _, s := range g.runs {
+		size := sizeOf(s.Allocation)
+		isUnknownNode := g.node.Name != "" && g.node.VCPUs == 0
+		countsUnlistedGPUs := !s.Allocation.FromDump && s.Allocation.GPUs > 0 && g.node.Name != "" && g.node.GPUs == 0
+		if isUnknownNode || countsUnlistedGPUs || size.Validate() != nil {
+			size = s.Size
+		}
+		sizes[s] = size
+	}
 }
 
 // NodeOf returns the whole node on which a run was. In a partition with several types of GPU, that is the node with
@@ -112,6 +147,8 @@ type group struct {
 	runs       []Shape
 	// stated has the machine types in which something else counts the job's sizes.
 	stated []string
+	// avoidsNodes is true if the runs count parts even if they fill their nodes, unless a unit is stated.
+	avoidsNodes bool
 }
 
 func (g *group) add(s Shape) {
@@ -165,19 +202,26 @@ func (g *group) units() (units []catalog.Part) {
 
 // onNodes returns the rules of [Sizes] for a node that the catalog has.
 func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configuration {
-	nodeCPUs := max(int(g.node.VCPUs), 1)
+	if g.countsPhysicalCores() {
+		return func(a model.Allocation) model.Configuration {
+			return model.Configuration{MachineType: g.node.Name, ScaleOut: a.CPUs / coresOf(g.node)}
+		}
+	}
+	nodeCPUs, nodeGPUs := max(int(g.node.VCPUs), 1), max(g.node.GPUs, 1)
 	// If the catalog gives the node no GPUs, no size can count them.
 	usesGPUs := func(a model.Allocation) bool { return a.GPUs > 0 && g.node.GPUs > 0 }
 	// Without AllocTRES, a run on such a node may well have had its GPUs.
 	mayUseGPUs := func(a model.Allocation) bool { return !a.ListsGPUs && g.node.GPUs > 0 }
-	nodesOf := func(a model.Allocation) int { return cmp.Or(a.Nodes, (a.CPUs+nodeCPUs-1)/nodeCPUs) }
+	nodesOf := func(a model.Allocation) int {
+		return cmp.Or(a.Nodes, (a.CPUs+nodeCPUs-1)/nodeCPUs, (a.GPUs+nodeGPUs-1)/nodeGPUs)
+	}
 
 	var cpusPerNode, cpusPerGPU, gpus, cpusBesideGPUs span
 	allFillGPUs, allFillCPUs, haveEvenNodes, spanNodes := true, true, true, false
 	for _, s := range g.runs {
-		switch a := s.Allocation; {
+		switch a := withWholeNodes(s.Allocation, g.node); {
 		case usesGPUs(a):
-			allFillGPUs = allFillGPUs && a.GPUs >= nodesOf(a)*g.node.GPUs
+			allFillGPUs = allFillGPUs && a.GPUs >= nodesOf(a)*g.node.GPUs && !leavesNodesUnfilled(a)
 			gpus.add(a.GPUs, 1)
 			cpusBesideGPUs.add(a.CPUs, 1)
 			if a.CPUs > 0 {
@@ -186,7 +230,7 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		case a.CPUs > 0:
 			perNode := min(a.CPUs/nodesOf(a), nodeCPUs) // the catalog has a partition's usual node, and some may be larger
 			cpusPerNode.add(max(perNode, 1), 1)
-			fills := a.CPUs%nodeCPUs == 0
+			fills := a.CPUs%nodeCPUs == 0 && !leavesNodesUnfilled(a)
 			if a.Nodes > 0 {
 				hasThreadsOff := g.hasThreads && 2*perNode == nodeCPUs
 				fills = catalog.Part{CPUs: perNode}.Fills(nodeCPUs, 0) || hasThreadsOff || mayUseGPUs(a)
@@ -197,7 +241,7 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 	}
 
 	// Advice gives each GPU the most CPUs that any run had for one, as far as all GPUs of a node can get that many.
-	oneGPU := catalog.Part{CPUs: max(nodeCPUs/max(g.node.GPUs, 1), 1), GPUs: 1}
+	oneGPU := catalog.Part{CPUs: max(nodeCPUs/nodeGPUs, 1), GPUs: 1}
 	switch {
 	case cpusPerGPU.varies(1):
 		oneGPU.CPUs = min(oneGPU.CPUs, int(cpusPerGPU.most))
@@ -213,6 +257,8 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		case isNode:
 			nodesAreAlike, nodesAreKnown := !lacksItsGPUs(a) && !cpusPerNode.varies(sameCPUs), a.Nodes > 0 || allFillCPUs
 			return a.CPUs == 0 || nodesAreAlike && nodesAreKnown
+		case !keepsLayout(a, unit):
+			return false
 		case unit.GPUs > 0:
 			return usesGPUs(a) && a.GPUs%unit.GPUs == 0
 		}
@@ -228,20 +274,21 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		switch at := slices.IndexFunc(stated, func(unit catalog.Part) bool { return describes(unit, a) }); {
 		case at >= 0:
 			unit = stated[at]
-		case usesGPUs(a) && !allFillGPUs:
+		case usesGPUs(a) && (!allFillGPUs || g.avoidsNodes):
 			unit = oneGPU
-		case fillsNodes, a.CPUs > model.MaxScaleOut:
+		case fillsNodes && !g.avoidsNodes, a.CPUs > model.MaxScaleOut:
 			unit = node
 		case hasEqualParts:
 			unit.CPUs = int(cpusPerNode.most)
 		}
-		switch unit.Node = g.node.Name; {
-		case unit.GPUs > 0:
-			return model.Configuration{MachineType: unit.MachineType(), ScaleOut: a.GPUs / unit.GPUs}
-		case unit.CPUs > 0:
-			return model.Configuration{MachineType: unit.MachineType(), ScaleOut: a.CPUs / unit.CPUs}
+		if unit == node {
+			return model.Configuration{MachineType: g.node.Name, ScaleOut: nodesOf(a)}
 		}
-		return model.Configuration{MachineType: g.node.Name, ScaleOut: nodesOf(a)}
+		if own := partOf(a); !keepsLayout(a, unit) && own.PerNode(nodeCPUs, g.node.GPUs) > 0 {
+			unit = own
+		}
+		unit.Node = g.node.Name
+		return sizeIn(unit, a)
 	}
 }
 

@@ -85,3 +85,57 @@ func GPUModels(spellings string) string {
 	slices.Sort(names)
 	return strings.Join(slices.Compact(names), "+")
 }
+
+// hasSynonym reports whether another stand-in may name the same unit: cores are ranks, and a GPU has a model.
+func hasSynonym(infrastructure, name string) bool {
+	if infrastructure != model.Unlabelled {
+		return false
+	}
+	return name == anyCore || name == anyRank || name == anyGPU || catalog.IsStandInForGPU(infrastructure, name)
+}
+
+// mostExactStandIn returns the same name for all synonyms. It is a shape's own machine type if that has none.
+func (s Shape) mostExactStandIn() string {
+	switch name := s.Size.MachineType; {
+	case s.Infrastructure == model.Unlabelled && name == anyCore:
+		return anyRank
+	case s.GPUModel != "" && !strings.Contains(s.GPUModel, "+"):
+		return catalog.StandInForGPU(s.GPUModel)
+	default:
+		return name
+	}
+}
+
+// withOneName returns the sizes of a job's runs on stand-ins with synonyms, so that all of its tables are one curve.
+// Cores are ranks if the job counts those too. GPUs go by their models if it has several, or counts any by its model.
+// The name that a search or a tuning uses comes first, since their sizes are not converted.
+func withOneName(shapes []Shape) map[Shape]model.Configuration {
+	sizes := map[Shape]model.Configuration{}
+	isInUse, isStated, models, countsModel := map[string]bool{}, map[string]bool{}, map[string]bool{}, false
+	for _, s := range shapes {
+		name := s.Size.MachineType
+		if s.Allocation.IsKnown() || !hasSynonym(s.Infrastructure, name) {
+			continue
+		}
+		isInUse[name], countsModel = true, countsModel || !catalog.IsUnit(name)
+		if s.GPUModel != "" {
+			models[s.GPUModel] = true
+		}
+		if isOfRun := s.Size.ScaleOut > 0; isOfRun {
+			sizes[s] = s.Size
+		} else {
+			isStated[name] = true
+		}
+	}
+	for s, size := range sizes {
+		switch name := size.MachineType; {
+		case isStated[name]:
+		case name == anyRank && isStated[anyCore]:
+			size.MachineType = anyCore
+		case name == anyCore && isInUse[anyRank], name == anyGPU && (countsModel || len(models) > 1):
+			size.MachineType = s.mostExactStandIn()
+		}
+		sizes[s] = size
+	}
+	return sizes
+}

@@ -67,6 +67,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		r.GPUModel = cmp.Or(r.GPUModel, t.modelBesideMachineType(p, record))
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
+		t.noteGPUParts(p, record)
 		t.holdUncountedGPUs(p, record, r)
 		t.holdUnclearCells(p, record, r)
 		t.reportDoubts(record, r)

@@ -45,7 +45,7 @@ func newAttempts() *Attempts {
 // FindAttempts reads ahead the files and folders that have job IDs, for [Options.Attempts]. It leaves pipes
 // unread, errors to the import itself, and the attempts in a dump to the daemon.
 func FindAttempts(ctx context.Context, paths []string, opts Options) *Attempts {
-	opts.Attempts, opts.StoredOn = newAttempts(), nil
+	opts.Attempts, opts.HasJob = newAttempts(), nil
 	for _, path := range paths {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() && !info.IsDir() {
 			continue

@@ -104,7 +104,7 @@ func (p *plan) allocate(record []string, r *model.Run) error {
 		}
 		a.CPUs = int(min(cpus, maxCount))
 	}
-	if !a.IsKnown() {
+	if a.Nodes == 0 && a.CPUs == 0 {
 		return errors.New("is missing")
 	}
 	if isSignalled(value(record, d.stepsExit)) {
@@ -121,6 +121,9 @@ func (p *plan) allocate(record []string, r *model.Run) error {
 	size.ScaleOut, r.Allocation = max(a.Nodes, 1), a
 	return nil
 }
+
+// maxGPUTypes bounds the types of GPU whose models a table remembers.
+const maxGPUTypes = 1000
 
 // maxCount bounds the CPUs and the GPUs of a run.
 const maxCount = model.MaxScaleOut * model.MaxAccelerators
@@ -148,7 +151,7 @@ func parseTRES(cell string) (a model.Allocation) {
 		}
 	}
 	a.GPUs, a.GPUType = cmp.Or(a.GPUs, typed), strings.Join(types, "+")
-	a.ListsGPUs = a.IsKnown() || a.GPUs > 0
+	a.ListsGPUs = a.IsKnown()
 	return a
 }
 
@@ -170,7 +173,7 @@ func (t *Table) completeFromDump(p *plan, record []string, place int, r *model.R
 		return
 	}
 	if a.GPUType != "" {
-		if _, isKnown := t.modelsOfType[a.GPUType]; !isKnown && len(t.modelsOfType) < maxPartJobs {
+		if _, isKnown := t.modelsOfType[a.GPUType]; !isKnown && len(t.modelsOfType) < maxGPUTypes {
 			t.modelsOfType[a.GPUType] = model.Clip(allocation.GPUModels(a.GPUType))
 		}
 		r.GPUModel = t.modelsOfType[a.GPUType]

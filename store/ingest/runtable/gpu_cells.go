@@ -7,7 +7,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
-	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // Beside a machine type, a cell such as "2x A100" leaves two things open: what a cell without a count means, and whether
@@ -133,24 +132,6 @@ func (t *Table) holdUnclearCells(p *plan, record []string, r model.Run) {
 		t.opts.OnContradiction(r.Workload.Job, model.DoubtOf(model.DoubtRunWithoutGPU, p.names[c.at]))
 		t.notes = appendNew(t.notes, []string{"a run without a GPU is on a machine type with GPUs, so its job is held; " +
 			"delete the job's runs, and import the table without that row, or with a column machine_type"})
-	}
-}
-
-// noteUnusedGPUCount warns if a column of GPUs beside the nodes shows that a run did not fill them.
-func (t *Table) noteUnusedGPUCount(p *plan, s *sample) {
-	at := slices.IndexFunc(p.ignored, func(name string) bool { return heading.CountOf(name) == heading.GPUs && !t.isDismissed(name) })
-	sizeCountsNodes, knowsNodes := p.counted == nil, t.opts.NodeSize != nil && !p.isOnStandIns()
-	if at == absent || !sizeCountsNodes || !knowsNodes {
-		return
-	}
-	name := p.ignored[at]
-	usesPart := func(record []string) bool {
-		count, err := p.count(value(record, p.raw[name]))
-		return err == nil && float64(count) < t.opts.NodeSize(p.infrastructureOf(record), p.get(record, "machine_type")).GPUs
-	}
-	if slices.ContainsFunc(s.runRecords(p), usesPart) {
-		t.note("%q has fewer GPUs than a node, but the sizes count whole nodes; if it has each run's total, delete the job's runs and import them with --size %s",
-			model.Clip(name), shellQuoted(name+"=gpus"))
 	}
 }
 

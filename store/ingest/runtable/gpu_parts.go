@@ -2,89 +2,117 @@ package runtable
 
 import (
 	"cmp"
-	"strings"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
-// A table whose cells show a run on some of a node's GPUs is sized in GPUs, as under karasu run: 2xgpu-8cpu-1gpu. So are
-// that job's runs on whole nodes, which keeps them on one curve.
+// A table of nodes may also count each run's GPUs, in the cells of their model or in a column of their own. Those
+// are the run's allocation, so that a run on some of a node's GPUs is not taken for one on all of them.
 
-// cellGPUs are the GPUs that a row had on all of its nodes.
-type cellGPUs struct {
+// gpusOnNodes are the GPUs that a row had on all of its nodes.
+type gpusOnNodes struct {
 	count, nodes int
 	node         NodeSize
 }
 
-// cellGPUsOf is false unless both the row and its machine type have a known number of GPUs.
-func (p *plan) cellGPUsOf(record []string) (g cellGPUs, isKnown bool) {
-	if p.gpus == nil || !p.gpus.mayCountParts {
+// gpuCountColumn is a column of GPUs beside the nodes.
+type gpuCountColumn struct {
+	at       int
+	nodeSize func(infrastructure, machineType string) NodeSize
+	// readings has the keys of [plan.jobWithoutSeries].
+	readings map[string]cellReading
+}
+
+// gpusOnNodes is false unless both the row and its machine type have a known number of GPUs.
+func (p *plan) gpusOnNodes(record []string) (g gpusOnNodes, isKnown bool) {
+	var reading cellReading // a job that begins after the sampled rows has none
+	nodeOf := func(nodeSize func(string, string) NodeSize) NodeSize {
+		if machineType := p.get(record, "machine_type"); !catalog.IsPart(machineType) {
+			return nodeSize(p.infrastructureOf(record), machineType)
+		}
+		return NodeSize{}
+	}
+	if p.gpus != nil && p.gpus.mayCountParts {
+		g.count, g.node = p.countedGPUs(record).count, nodeOf(p.gpus.nodeSize)
+		reading, _ = p.readingOf(record)
+	}
+	if c := p.gpuCounts; c != nil && g.count == 0 && !reading.isUnclear {
+		g.count, _ = p.count(value(record, c.at)) // any other cell leaves the row on its nodes
+		g.node, reading = nodeOf(c.nodeSize), c.readings[p.jobWithoutSeries(record)]
+	}
+	if g.count == 0 || g.node.GPUs == 0 || reading.isUnclear || p.counted != nil {
 		return g, false
 	}
-	machineType := p.get(record, "machine_type")
-	g.count, g.node = p.countedGPUs(record).count, p.gpus.nodeSize(p.infrastructureOf(record), machineType)
-	if p.counted == nil {
-		g.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
-	}
-	reading, _ := p.readingOf(record) // a job that begins after the sampled rows has none
+	g.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
 	if isTotal := reading.areTotals || g.count > int(g.node.GPUs); !isTotal {
 		g.count *= g.nodes
 	}
-	return g, g.count > 0 && g.nodes > 0 && g.node.GPUs > 0 && !catalog.IsPart(machineType)
+	return g, g.nodes > 0 && g.count <= model.MaxScaleOut
 }
 
-func (g cellGPUs) fillsNodes() bool { return g.count == g.nodes*int(g.node.GPUs) }
+func (g gpusOnNodes) fillsNodes() bool { return g.count == g.nodes*int(g.node.GPUs) }
 
-// chooseGPUParts finds the jobs that are sized in GPUs: those that are stored in that way, and those with a run on a part of a node.
-func (t *Table) chooseGPUParts(p *plan, s *sample) {
-	if p.gpus == nil || !p.gpus.mayCountParts {
+// size counts single GPUs, each with an equal share of the node's CPUs.
+func (g gpusOnNodes) size(node string) model.Configuration {
+	part := catalog.Part{Node: node, CPUs: max(int(g.node.Cores/g.node.GPUs), 1), GPUs: 1}
+	return model.Configuration{MachineType: part.MachineType(), ScaleOut: g.count}
+}
+
+// allocation omits nodes that cannot hold the GPUs.
+func (g gpusOnNodes) allocation() model.Allocation {
+	a := model.Allocation{GPUs: g.count, ListsGPUs: true}
+	if g.count <= g.nodes*int(g.node.GPUs) {
+		a.Nodes = g.nodes
+	}
+	return a
+}
+
+// useGPUCounts adopts an unused column of GPUs beside the nodes. Like the counts in a model's cells, its own may be those
+// of each node or of all. If that is unclear for some row, the column also stays among those that are checked for equal work.
+func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
+	at := slices.IndexFunc(p.ignored, func(name string) bool { return heading.CountOf(name) == heading.GPUs && !t.isDismissed(name) })
+	sizeCountsNodes := p.counted == nil && p.dump == nil && t.opts.Reading.countsNodes()
+	if at == absent || p.gpuCounts != nil || !sizeCountsNodes || t.opts.NodeSize == nil || p.isOnStandIns() {
 		return
 	}
-	storedOn := map[string]string{}
+	name, byJob, readsAllRows := p.ignored[at], map[string][]cellRow{}, true
 	for _, record := range s.runRecords(p) {
-		g, isKnown := p.cellGPUsOf(record)
-		job := p.jobOf(record)
-		if _, isChosen := p.gpus.parts[job]; !isKnown || isChosen {
-			continue
+		machineType := p.get(record, "machine_type")
+		nodeGPUs := int(t.opts.NodeSize(p.infrastructureOf(record), machineType).GPUs)
+		count, _ := p.count(value(record, p.raw[name]))
+		nodes, _ := p.count(plainName(p.get(record, "nodes")))
+		isCounted := count > 0 && nodeGPUs > 0 && !catalog.IsPart(machineType)
+		if job := p.jobWithoutSeries(record); isCounted {
+			byJob[job] = append(byJob[job], cellRow{lower(machineType), count, nodes, nodeGPUs})
 		}
-		if _, isAsked := storedOn[job]; !isAsked && t.opts.StoredOn != nil && len(storedOn) < maxPartJobs {
-			storedOn[job] = t.opts.StoredOn(p.storedJob(job))
-		}
-		stored, _ := catalog.ParsePart(storedOn[job]) // a whole node gives the zero value
-		if stored.GPUs == 0 && g.fillsNodes() {
-			continue
-		}
-		p.gpus.parts[job] = stored
+		readsAllRows = readsAllRows && (isCounted || count == 0 && nodeGPUs == 0)
+	}
+	if len(byJob) == 0 {
+		return
+	}
+	p.gpuCounts = &gpuCountColumn{at: p.raw[name], nodeSize: t.opts.NodeSize, readings: map[string]cellReading{}}
+	isUnclear := false
+	for job, rows := range byJob {
+		p.gpuCounts.readings[job] = readCells(rows)
+		isUnclear = isUnclear || p.gpuCounts.readings[job].isUnclear
+	}
+	if isUnclear {
+		t.note("%q may count the GPUs of each node or of all nodes, so the sizes count whole nodes; if it has each run's total, delete the job's runs and import them with --size %s",
+			model.Clip(name), shellQuoted(name+"=gpus"))
+	} else if readsAllRows {
+		p.ignored = slices.Delete(slices.Clone(p.ignored), at, at+1)
+	}
+	t.adopt(p, in)
+}
+
+// noteGPUParts says how a valid row on some of a node's GPUs is counted.
+func (t *Table) noteGPUParts(p *plan, record []string) {
+	if g, isKnown := p.gpusOnNodes(record); isKnown && !g.fillsNodes() {
 		t.notes = appendNew(t.notes, []string{"a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes"})
-		if leavesUnit := stored.GPUs == 0 && storedOn[job] != "" && !catalog.IsStandIn(model.Unlabelled, storedOn[job]); leavesUnit {
-			t.note("the job %q is stored in another unit, and now counts GPUs; if it has runs from other tables, import all of them as one, with --replace", model.Clip(job))
-		}
 	}
-}
-
-func (p *plan) jobOf(record []string) string {
-	return model.NormalizeName(plainName(p.get(record, "job")))
-}
-
-// sizeInGPUs returns the size of a row in parts of a node, or false if it counts something else.
-func (p *plan) sizeInGPUs(record []string) (model.Configuration, bool) {
-	g, isKnown := p.cellGPUsOf(record)
-	if !isKnown {
-		return model.Configuration{}, false
-	}
-	part, isInParts := p.gpus.parts[p.jobOf(record)]
-	if !isInParts && g.fillsNodes() {
-		return model.Configuration{}, false
-	}
-	node := p.get(record, "machine_type")
-	// A stored part shows how many CPUs a GPU gets, which a table does not.
-	if continuesPart := part.GPUs > 0 && strings.EqualFold(part.Node, node) && g.count%part.GPUs == 0; !continuesPart {
-		part = catalog.Part{CPUs: max(int(g.node.Cores/g.node.GPUs), 1), GPUs: 1}
-	}
-	part.Node = node
-	return model.Configuration{MachineType: part.MachineType(), ScaleOut: g.count / part.GPUs}, true
 }
 
 // holdUncountedGPUs holds a job whose rows have several numbers of GPUs on one size, as when the catalog lacks the GPUs of a node.

@@ -23,9 +23,6 @@ func readGPUs(t testing.TB, text string, o runtable.Options) guessed {
 	if o.Defaults == nil {
 		o.Defaults = map[string]string{"job": "j"}
 	}
-	if o.StoredOn == nil {
-		o.StoredOn = func(string) string { return "" }
-	}
 	o.OnContradiction = func(job string, _ model.Doubt) { g.held[job] = true }
 	o.WithGPUs = func(_, partition, _ string) string { return partition }
 	o.NodeSize = func(infrastructure, machineType string) runtable.NodeSize {
@@ -44,6 +41,7 @@ func readGPUs(t testing.TB, text string, o runtable.Options) guessed {
 			g.runs = append(g.runs, run)
 		}
 	}
+	deriveSizes(t, g.runs, o)
 	g.account, g.notes = table.Account(), strings.Join(table.Notes(), "\n")
 	return g
 }

@@ -115,7 +115,7 @@ func (t *Table) completeOptions(in *partitioned) (*sample, error) {
 		return s, t.completeLabels(named, records, nil)
 	}
 	var models *guess.Column
-	if name := cmp.Or(t.opts.gpuColumn, t.findGPUModels(named, header, records)); name != "" && !t.keepsSeriesOfModels(named, header, records, name) {
+	if name := cmp.Or(t.opts.gpuColumn, t.findGPUModels(named, header, records)); name != "" {
 		models = new(columnOf(header, records, named.raw[name]))
 	}
 	columns := t.openColumns(named, header, records)

@@ -50,9 +50,6 @@ func readGuessing(t testing.TB, text string, o runtable.Options) guessed {
 	if o.Defaults == nil {
 		o.Defaults = map[string]string{"job": "j"}
 	}
-	if o.StoredOn == nil {
-		o.StoredOn = func(string) string { return "" }
-	}
 	o.Guess, o.Clouds = true, []string{"lab"}
 	o.OnContradiction = func(job string, _ model.Doubt) { g.held[job] = true }
 	o.NodeSize = func(infrastructure, machineType string) runtable.NodeSize {
@@ -65,6 +62,7 @@ func readGuessing(t testing.TB, text string, o runtable.Options) guessed {
 			g.runs = append(g.runs, run)
 		}
 	}
+	deriveSizes(t, g.runs, o)
 	g.account, g.notes = table.Account(), strings.Join(table.Notes(), "\n")
 	return g
 }
@@ -132,15 +130,6 @@ func TestAnAmbiguousTableNamesOnlyColumnsWhoseValuesFit(t *testing.T) {
 		if got := readGuessing(t, lines(rows), runtable.Options{}); !strings.Contains(got.String(), want) {
 			t.Errorf("%s: got %s, want %s", rows, got, want)
 		}
-	}
-}
-
-func TestAJobOnWholeNodesKeepsItsUnit(t *testing.T) {
-	o := labelledOn("std")
-	o.StoredOn = func(string) string { return "std" }
-	got := readGuessing(t, lines("nodes,threads,runtime_s 1,1,800 1,2,410"), o)
-	if got.String() != "j: 1xstd=800 1xstd=410" || !strings.Contains(got.notes, `--size "threads=threads" --replace`) {
-		t.Errorf("got %s, with the notes %s", got, got.notes)
 	}
 }
 

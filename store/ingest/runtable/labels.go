@@ -1,7 +1,6 @@
 package runtable
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -148,25 +147,7 @@ func (t *Table) completeMachines(named *plan, records [][]string) {
 	if name, inFile := named.nameOf("infrastructure"); inFile {
 		t.excluded[name] = true
 	}
-	t.opts.Defaults["infrastructure"], t.opts.Defaults["machine_type"] = model.Unlabelled, t.standInFor(unit)
-}
-
-// standInFor continues a job that already counts CPUs under their other name.
-func (t *Table) standInFor(unit heading.Unit) string {
-	name := standIns[unit]
-	cpus := []string{standIns[heading.Cores], standIns[heading.Ranks]}
-	if slices.Contains(cpus, name) && slices.Contains(cpus, t.storedOnOfTable()) {
-		return t.storedOnOfTable()
-	}
-	return name
-}
-
-// storedOnOfTable is [Options.StoredOn] for the job that a table without a column of jobs has.
-func (t *Table) storedOnOfTable() string {
-	if t.opts.StoredOn == nil {
-		return ""
-	}
-	return t.opts.StoredOn(cmp.Or(t.opts.Defaults["job"], jobOfFile(t.path)))
+	t.opts.Defaults["infrastructure"], t.opts.Defaults["machine_type"] = model.Unlabelled, standIns[unit]
 }
 
 // cloudOf returns the first name under which the machine types of all rows are known, or "".

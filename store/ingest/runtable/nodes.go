@@ -8,7 +8,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/units"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -41,10 +40,8 @@ type countColumn struct {
 	nodeSize      func(infrastructure, machineType string) NodeSize
 	// besideNodes is set if the table has nodes too, so that the count does not say how many a run had.
 	besideNodes bool
-	// inParts has the jobs whose sizes count parts of a node.
-	inParts map[string]bool
-	// storedParts has the part of a node on which each job has its latest run, if any.
-	storedParts map[string]catalog.Part
+	// hasParts is set once a row has not filled its nodes.
+	hasParts bool
 	// halfNodes has the jobs whose counts may be physical cores, with the count that then fills a node.
 	halfNodes map[string]float64
 }
@@ -146,9 +143,6 @@ func (p *plan) nodes(record []string, r model.Run) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if p.countsPhysicalCores(r) {
-		perNode /= threadsPerCore
-	}
 	nodes := total / perNode
 	if nodes != math.Trunc(nodes) || nodes > model.MaxScaleOut {
 		return 0, fmt.Errorf("must be a whole number up to %d, but %q is %g with %g per node; if a node ran another number, give it with --per-node", model.MaxScaleOut, c.name, total, perNode)
@@ -214,8 +208,8 @@ func positive(s, name string, locale units.Locale) (float64, error) {
 func (c *countColumn) note() string {
 	const override = "; if a node ran another number, give it with --per-node"
 	start := fmt.Sprintf("computing nodes as %q divided by ", c.name)
-	if len(c.inParts) > 0 {
-		start = fmt.Sprintf("a job that ran on less than a whole node is sized in %s; for other jobs, %s", c.unit, start)
+	if c.hasParts {
+		start = fmt.Sprintf("a job that ran on a part of a node is sized in %s; for other jobs, %s", c.unit, start)
 	}
 	switch {
 	case c.perNode > 0:

@@ -116,19 +116,20 @@ type plan struct {
 	dump *dumpColumns
 	// gpus is nil unless a column names each run's GPU.
 	gpus *gpuColumn
+	// gpuCounts is nil unless a column counts the GPUs beside the nodes.
+	gpuCounts *gpuCountColumn
 	// llamaBench is that of the [Options].
 	llamaBench llamaBench
 }
 
 // continueFrom keeps what the first rows decided for an earlier plan of the same table.
 func (p *plan) continueFrom(earlier *plan) {
-	p.states = earlier.states
+	p.states, p.gpuCounts = earlier.states, earlier.gpuCounts
 	if p.gpus != nil && earlier.gpus != nil {
-		p.gpus.parts = earlier.gpus.parts
+		p.gpus.cellReadings = earlier.gpus.cellReadings
 	}
 	if p.counted != nil && earlier.counted != nil {
-		p.counted.inParts, p.counted.halfNodes = earlier.counted.inParts, earlier.counted.halfNodes
-		p.counted.storedParts = earlier.counted.storedParts
+		p.counted.hasParts, p.counted.halfNodes = earlier.counted.hasParts, earlier.counted.halfNodes
 	}
 }
 

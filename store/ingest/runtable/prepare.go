@@ -55,7 +55,6 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		return nil, nil, err
 	}
 	t.chooseCellReadings(p, s)
-	t.chooseGPUParts(p, s)
 	t.account.IsDump = p.dump != nil
 	if t.mayGuess() {
 		t.identify(p, s)
@@ -74,8 +73,8 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	if c := p.counted; c != nil && c.dividesByThreads() {
 		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
-	t.noteUnusedGPUCount(p, s)
-	t.chooseParts(p, s)
+	t.useGPUCounts(p, s, in)
+	p.findAmbiguousCounts(s)
 	t.reviewOutcomes(p, s)
 	t.others = findOtherRows(p, s)
 	t.restarts, t.partial = t.findRestarts(p, s), map[model.Timing]partialRuns{}

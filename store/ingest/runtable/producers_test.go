@@ -172,33 +172,37 @@ func sizesOf(runs []model.Run) string {
 }
 
 func TestCountsThatMayBePhysicalCoresAreHeld(t *testing.T) {
+	const withThreads, withoutThreads = "c5n.18xlarge", "m"
 	for _, c := range []struct {
-		name, column, counts, storedOn string
-		threads                        bool
-		perNode                        int
-		want                           string
-		held                           bool
+		name, column, counts, node string
+		perNode                    int
+		want                       string
+		held                       bool
 	}{
-		{"a new job", "cores", "36 72 144", "", true, 0, "1xm 2xm 4xm", true},
-		{"the same table again", "ranks", "36 72 144", "m", true, 0, "1xm 2xm 4xm", true},
-		{"a job in parts", "cores", "36 144", "m-1cpu", true, 0, "36xm-1cpu 144xm-1cpu", true},
-		{"only the first rows of a study", "cores", "36 72", "", true, 0, "36xm-1cpu 72xm-1cpu", true},
-		{"whole nodes either way", "cores", "72 144", "", true, 0, "1xm 2xm", false},
-		{"a quarter of a node", "cores", "18 36", "", true, 0, "18xm-1cpu 36xm-1cpu", false},
-		{"vCPUs by name", "vcpus", "36 72", "", true, 0, "36xm-1cpu 72xm-1cpu", false},
-		{"one thread per core", "cores", "36 72", "", false, 0, "36xm-1cpu 72xm-1cpu", false},
-		{"the user's answer", "cores", "36 72", "", true, 36, "1xm 2xm", false},
+		{"cores", "cores", "36 72 144", withThreads, 0, "1xm 2xm 4xm", true},
+		{"ranks", "ranks", "36 72 144", withThreads, 0, "1xm 2xm 4xm", true},
+		{"only the first rows of a study", "cores", "36 72", withThreads, 0, "36xm-1cpu 72xm-1cpu", true},
+		{"whole nodes either way", "cores", "72 144", withThreads, 0, "1xm 2xm", false},
+		{"a quarter of a node", "cores", "18 36", withThreads, 0, "18xm-1cpu 36xm-1cpu", false},
+		{"vCPUs by name", "vcpus", "36 72", withThreads, 0, "36xm-1cpu 72xm-1cpu", false},
+		{"one thread per core", "cores", "36 72", withoutThreads, 0, "36xm-1cpu 72xm-1cpu", false},
+		{"the user's answer", "cores", "36 72", withThreads, 36, "1xm 2xm", false},
 	} {
-		table := study(c.column+",runtime_s\n"+strings.ReplaceAll(c.counts, " ", ",60\n")+",60\n", runtable.Options{
-			PerNode: c.perNode, StoredOn: func(string) string { return c.storedOn },
-			NodeSize: func(string, string) runtable.NodeSize { return runtable.NodeSize{Cores: 72, Threads: c.threads} },
+		o := withDefaults(runtable.Options{
+			PerNode: c.perNode, NodeSize: func(string, string) runtable.NodeSize {
+				return runtable.NodeSize{Cores: 72, Threads: c.node == withThreads}
+			},
 		})
+		o.Defaults["machine_type"] = c.node
+		table := runtable.New(strings.NewReader(c.column+",runtime_s\n"+strings.ReplaceAll(c.counts, " ", ",60\n")+",60\n"), o)
 		report, err := ingest.Collect(t.Context(), table)
 		if err != nil || report.Err() != nil {
 			t.Fatal(c.name, err, report)
 		}
+		deriveSizes(t, report.Runs, o)
 		asks := strings.Contains(strings.Join(table.Notes(), "\n"), "--per-node 36")
-		if got, doubt := sizesOf(report.Runs), report.Runs[0].Doubts.Key(); got != c.want || (doubt != "") != c.held || asks != c.held {
+		got, doubt := strings.ReplaceAll(sizesOf(report.Runs), c.node, "m"), report.Runs[0].Doubts.Key()
+		if got != c.want || (doubt != "") != c.held || asks != c.held {
 			t.Errorf("%s: %s, want %s; doubt %q; notes %q", c.name, got, c.want, doubt, table.Notes())
 		}
 	}

@@ -19,7 +19,10 @@ type studyCase struct {
 func checkStudies(t *testing.T, cases []studyCase) {
 	t.Helper()
 	for _, tt := range cases {
-		runs, messages := outline(t, study(tt.text, tt.options))
+		if tt.options.NodeSize == nil {
+			tt.options.NodeSize = nodesWith(32, 0)
+		}
+		runs, messages := outlineOnNodes(t, study(tt.text, tt.options), tt.options.NodeSize)
 		if strings.Join(runs, "|") != tt.runs || !strings.Contains(strings.Join(messages, "\n"), tt.message) {
 			t.Errorf("%s: %q, %q; want %q, %q", tt.name, runs, messages, tt.runs, tt.message)
 		}
@@ -108,7 +111,7 @@ func TestCounts(t *testing.T) {
 		{name: "core nodes", text: "core_count,runtime_s\n4,9", runs: "4x 9s ok", options: mapped("core_count", "nodes")},
 		{name: "nodes come first", text: "nodes,cores,runtime_s\n2,16,9", runs: "2x 9s ok"},
 		{name: "nodes are not divided", text: "nodes,runtime_s\n32,9", message: "already has nodes", options: runtable.Options{PerNode: 32}},
-		{name: "part of a node", text: "cores,runtime_s\n8,30\n32,9", runs: "1x 9s ok", message: `"cores" is 8 with 32 per node`},
+		{name: "part of a node", text: "cores,runtime_s\n8,30\n32,9", runs: "8x 30s ok|32x 9s ok", message: "is sized in cores"},
 		{name: "GPUs", text: "# GPUs,runtime_s\n8,9", runs: "2x 9s ok", options: withGPUs},
 		{name: "no GPUs in the catalog", text: "num_gpus,runtime_s\n8,9", message: "GPUs per node are unknown"},
 		{name: "ranks", text: "MPI ranks,runtime_s\n64,9", runs: "2x 9s ok", message: "--per-node"},

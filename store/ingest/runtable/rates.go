@@ -150,10 +150,10 @@ func (t *Table) applyUnitOfWork(p *plan, s *sample) {
 	p.rate.amount = t.unitOfWork
 }
 
-// storedUnit returns the unit of work under which an earlier table has stored a job, or else this table's own.
+// storedUnit returns the amount of work in the name of the job that an earlier table has begun, or else this table's own.
 func (t *Table) storedUnit(rate rateColumn, job string) float64 {
 	for _, rate.amount = range []float64{t.unitOfWork, t.unitOfWork / unitStep, t.unitOfWork * unitStep} {
-		if t.opts.StoredOn != nil && t.opts.StoredOn(rate.jobPerUnit(job)) != "" {
+		if t.opts.HasJob != nil && t.opts.HasJob(rate.jobPerUnit(job)) {
 			return rate.amount
 		}
 	}

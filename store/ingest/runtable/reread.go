@@ -5,6 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // Reread is a row that an earlier release stored with another runtime or size, and so under another ID.
@@ -15,16 +16,15 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	if t.opts.OnReread == nil {
 		return
 	}
-	if _, isInGPUs := p.sizeInGPUs(record); isInGPUs {
-		g, _ := p.cellGPUsOf(record)
+	if g, isKnown := p.gpusOnNodes(record); isKnown && !g.fillsNodes() {
 		for _, node := range slices.Compact([]string{p.get(record, "machine_type"), plainName(p.resolve(record, "machine_type", maxExpansion))}) {
 			former := r
-			former.Configuration = model.Configuration{MachineType: node, ScaleOut: g.nodes}
+			former.Configuration, former.Allocation = model.Configuration{MachineType: node, ScaleOut: g.nodes}, model.Allocation{}
 			t.opts.OnReread(Reread{r, former})
 		}
 	}
 	former, wasValid := p.formerReading(record, r)
-	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration {
+	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration && former.Allocation == r.Allocation {
 		return
 	}
 	t.opts.OnReread(Reread{r, former})
@@ -36,7 +36,7 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	}
 }
 
-// formerReading ignores a column of units or of GPUs, subtracts the start from the end, takes all cores for vCPUs, and takes all threads for those of one rank.
+// formerReading ignores a column of units or of GPUs, subtracts the start from the end, lacks --per-node, and takes all threads for those of one rank.
 func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid bool) {
 	if p.gpus != nil && !p.gpus.isMachineType {
 		r.Configuration.MachineType = catalog.OnNode(r.Configuration.MachineType, catalog.NodeOf(plainName(p.resolve(record, "machine_type", maxExpansion))))
@@ -55,15 +55,14 @@ func (p *plan) formerReading(record []string, r model.Run) (_ model.Run, valid b
 		}
 		r.RuntimeSeconds = seconds
 	}
-	if p.counted != nil && p.counted.threadsAreTotal && p.counted.dividesByThreads() {
-		ranks, err := p.count(plainName(p.get(record, "nodes")))
-		r.Configuration.ScaleOut *= ranks
-		return r, err == nil
+	c, node := p.counted, catalog.NodeOf(r.Configuration.MachineType)
+	switch count := r.Configuration.ScaleOut; {
+	case c == nil || !r.Allocation.IsKnown():
+	case c.threadsAreTotal && c.dividesByThreads():
+		r.Configuration, r.Allocation = model.Configuration{MachineType: node, ScaleOut: r.Allocation.Nodes * count}, model.Allocation{}
+	case c.perNode > 0 && c.unit != heading.GPUs && c.nodeSize(r.Workload.Infrastructure, node).Threads:
+		r.Configuration.MachineType = catalog.Part{Node: node, CPUs: 1}.MachineType()
+		r.Allocation = model.Allocation{CPUs: count, MayBeCores: true}
 	}
-	if p.countsPhysicalCores(r) {
-		valid = r.Configuration.ScaleOut%threadsPerCore == 0
-		r.Configuration.ScaleOut /= threadsPerCore
-		return r, valid
-	}
-	return r, true
+	return r, r.Configuration.ScaleOut > 0
 }

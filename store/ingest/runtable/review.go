@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
 )
 
@@ -17,7 +16,8 @@ func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
 	if !isWanted || !isPossible {
 		return p
 	}
-	rows := p.completedRows(s, append([]string{"machine_type", "input_bytes"}, workloadColumns...)...)
+	setup := append([]string{"machine_type", "input_bytes"}, workloadColumns...)
+	rows := p.completedRows(s, setup...)
 	if rows.isHistory || len(rows.runs) == 0 {
 		return p
 	}
@@ -30,6 +30,10 @@ func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
 	}
 	if size, found := p.hiddenSize(rows, header, unused); found {
 		return t.resize(p, s, in, rows, size)
+	}
+	if t.useGPUCounts(p, s, in); p.gpuCounts != nil {
+		rows = p.completedRows(s, setup...)
+		unused = slices.DeleteFunc(unused, func(c guess.Column) bool { return !slices.Contains(p.ignored, lower(c.Name)) })
 	}
 	t.holdMixedSeries(p, rows, unused)
 	return p
@@ -59,17 +63,15 @@ func (p *plan) hiddenSize(rows completedRows, header []string, unused []guess.Co
 	return size, !slices.ContainsFunc(rows.jobs, func(job string) bool { return !varying[job] })
 }
 
-// resize returns a plan with another size. If that would reject a row or change the unit of a stored job, it keeps
+// resize returns a plan with another size. If that would reject a row, it keeps
 // the plan, holds the jobs and says how to state the size.
 func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, size guess.Size) *plan {
 	opts := t.planOptions()
 	opts.Reading = opts.Reading.withSize(size)
 	resized, err := newPlan(in.header(), opts, t.presets)
-	knowsMachines := t.opts.NodeSize != nil && t.opts.StoredOn != nil
-	countsParts := err == nil && resized.counted != nil && knowsMachines
+	countsParts := err == nil && resized.counted != nil && t.opts.NodeSize != nil
 	if countsParts {
 		resized.locale, resized.formatted, resized.units, resized.rate = p.locale, p.formatted, p.units, p.rate
-		t.chooseParts(resized, s)
 	}
 	if countsParts && t.acceptsAll(resized, rows) {
 		t.opts.Reading, t.account.Unconfirmed = opts.Reading, true
@@ -87,17 +89,10 @@ func (t *Table) resize(p *plan, s *sample, in *partitioned, rows completedRows, 
 }
 
 func (t *Table) acceptsAll(p *plan, rows completedRows) bool {
-	isChecked := map[string]bool{}
 	for _, record := range rows.records {
 		r, err := p.run(record)
 		if err != nil || t.opts.NodeSize(r.Workload.Infrastructure, r.Configuration.MachineType) == (NodeSize{}) {
 			return false
-		}
-		if job := r.Workload.Job; !isChecked[job] {
-			isChecked[job] = true
-			if stored := t.storedMachine(job); stored != "" && !catalog.IsPart(stored) {
-				return false
-			}
 		}
 	}
 	return true

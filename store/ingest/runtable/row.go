@@ -77,6 +77,9 @@ func (p *plan) positions() []int {
 	if p.gpus != nil {
 		used = append(used, p.gpus.at)
 	}
+	if p.gpuCounts != nil {
+		used = append(used, p.gpuCounts.at)
+	}
 	if p.dump != nil {
 		used = append(used, p.dump.positions()...)
 	}
@@ -127,8 +130,7 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if p.dump != nil {
 		err = p.allocate(record, &r)
 	} else {
-		r.Configuration, err = p.configuration(record, r)
-		r.Allocation = p.allocationOfCores(record, r)
+		err = p.readSize(record, &r)
 	}
 	if err != nil {
 		return r, field("nodes", err)

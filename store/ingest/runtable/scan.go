@@ -18,7 +18,7 @@ func (p *plan) unifyCommands(s *sample) {
 	if !hasCommands || !hasSizes || !strings.HasPrefix(p.names[sizeAt], "parameter") || !s.isComplete() {
 		return
 	}
-	const mark = "\x00"
+	const mark, maxTemplates = "\x00", 1000
 	records, uses := s.runRecords(p), map[string]int{}
 	for _, record := range records {
 		uses[digits.ReplaceAllStringFunc(value(record, commandAt), func(number string) string {
@@ -29,7 +29,7 @@ func (p *plan) unifyCommands(s *sample) {
 		})]++
 	}
 	templates := slices.SortedFunc(maps.Keys(uses), func(a, b string) int { return cmp.Or(uses[b]-uses[a], cmp.Compare(a, b)) })
-	templates = templates[:min(len(templates), maxPartJobs)]
+	templates = templates[:min(len(templates), maxTemplates)]
 	for _, record := range records {
 		yieldsCommand := func(template string) bool {
 			return strings.ReplaceAll(template, mark, value(record, sizeAt)) == value(record, commandAt)

@@ -70,8 +70,8 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 	for _, record := range s.runRecords(p) {
 		outcome, _ := p.outcome(record) // an invalid row is reported when it is read
 		size, _ := p.count(plainName(p.get(record, "nodes")))
-		if inParts, isInParts := p.sizeInGPUs(record); isInParts {
-			size = inParts.ScaleOut
+		if g, isKnown := p.gpusOnNodes(record); isKnown {
+			size = g.count
 		}
 		start, _ := p.start(plainName(p.get(record, "start")))
 		seconds, _ := p.runtime(record, start, outcome)

@@ -64,6 +64,8 @@ type importTable struct {
 
 	// storedJobs calls [listJobs] once for all files of a command.
 	storedJobs func() (map[string]bool, error)
+	// importedJobs are those of the command's earlier files.
+	importedJobs map[string]bool
 }
 
 // Help implements kong's interface for examples.

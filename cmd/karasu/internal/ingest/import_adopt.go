@@ -10,14 +10,13 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest"
 )
 
 // labelsByJob has the labels that a table gives to jobs whose stored runs lack them.
 type labelsByJob map[string]newjob.Labels
 
 // labelsForStoredJobs omits a job whose rows disagree on their labels.
-func (c importTable) labelsForStoredJobs(staged *ingest.Staged) (labelsByJob, error) {
+func (c importTable) labelsForStoredJobs(staged *sizedTable) (labelsByJob, error) {
 	isUnlabelled, err := c.storedJobs()
 	if connect.CodeOf(err) == connect.CodePermissionDenied {
 		return nil, nil // the user has been told that this token cannot read runs
@@ -26,7 +25,7 @@ func (c importTable) labelsForStoredJobs(staged *ingest.Staged) (labelsByJob, er
 		return nil, err
 	}
 	labels, isAmbiguous := labelsByJob{}, map[string]bool{}
-	for row, err := range stagedRows(staged) {
+	for row, err := range staged.rows() {
 		if err != nil {
 			return nil, err
 		}

@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/wire"
@@ -20,36 +18,10 @@ import (
 
 // The daemon recognises the runs of a dump and derives their sizes. The command only describes what it did.
 
-// dumpShapes has the shapes of each job's rows that have an allocation.
-type dumpShapes map[string]map[allocation.Shape]bool
-
-func (d dumpShapes) add(row model.Run) {
-	if job := row.Workload.Job; row.Allocation.FromDump {
-		if d[job] == nil {
-			d[job] = map[allocation.Shape]bool{}
-		}
-		d[job][allocation.ShapeOf(&row)] = true
-	}
-}
-
-// sizes returns a function that gives a row the size that it would have in an empty home.
-func (d dumpShapes) sizes(machines *catalog.Catalog) func(model.Run) model.Run {
-	byJob := map[string]map[allocation.Shape]model.Configuration{}
-	for job, shapes := range d {
-		byJob[job] = allocation.Sizes(slices.Collect(maps.Keys(shapes)), machines)
-	}
-	return func(row model.Run) model.Run {
-		if size, isDerived := byJob[row.Workload.Job][allocation.ShapeOf(&row)]; isDerived {
-			row.Configuration = size
-		}
-		return row
-	}
-}
-
 var numberInName = lazyregexp.New(`\d+`)
 
 // noteSizesInNames says how to join the first jobs whose names differ only in their sizes, such as md_4n and md_8n.
-func (d dumpShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
+func (d jobShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
 	byStem := map[string][]string{}
 	for _, job := range slices.Sorted(maps.Keys(d)) {
 		for _, at := range numberInName.FindAllStringIndex(job, -1) {

@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest"
 )
 
 // earlierReadings are the stored runs that other readings made of a table's rows, by what becomes of them.
@@ -25,7 +24,7 @@ type earlierReadings struct {
 }
 
 // compare finds the stored runs that a table corrects, and those that are other readings of it.
-func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *ingest.Staged, table *comparedTable) (conflict.Comparison, earlierReadings, error) {
+func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *sizedTable, table *comparedTable) (conflict.Comparison, earlierReadings, error) {
 	var earlier earlierReadings
 	var candidates []model.Run
 	if table.account.IsDump && table.account.ByNames() { // the daemon recognises its runs, and only a guess has other jobs
@@ -44,7 +43,7 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 		}
 	}
 	rowsWithoutDumps := func(yield func(model.Run, error) bool) {
-		for row, err := range stagedRows(staged) {
+		for row, err := range staged.rows() {
 			if !row.Allocation.FromDump && !yield(row, err) {
 				return
 			}
@@ -60,13 +59,18 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 		return compared, earlier, err
 	}
 	var rows []model.Run
-	for row, err := range stagedRows(staged) {
+	for row, err := range staged.rows() {
 		if err != nil {
 			return compared, earlier, err
 		}
 		rows = append(rows, row)
 	}
 	pairs := conflict.PairReadings(rows, candidates, table.account)
+	if !c.Replace {
+		if err := table.keepNewNames(a, pairs); err != nil {
+			return compared, earlier, err
+		}
+	}
 	// A stored run that equals its confirmed row is left to the usual comparison, which also updates its standing.
 	isSettled := map[string]bool{}
 	for _, pair := range pairs {
@@ -86,6 +90,28 @@ func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *inge
 		})
 	}
 	return compared, earlier, table.checkJobsAreFree(rows, candidates, pairs)
+}
+
+// keepNewNames gives a row the job of its stored run if the user has renamed that job. Reading a table again is no reason to undo that.
+func (t *comparedTable) keepNewNames(a *cmdutil.App, pairs []conflict.Conflict) error {
+	var rows []*model.Run
+	var underFormerNames []model.Run
+	var names []string
+	for _, pair := range pairs {
+		if stored, row := pair.Stored[0], &pair.Rows[0]; stored.Workload.Job != row.Workload.Job && !row.Allocation.FromDump {
+			names = append(names, stored.Workload.Job)
+			stored.Workload.Job = row.Workload.Job
+			rows, underFormerNames = append(rows, row), append(underFormerNames, stored)
+		}
+	}
+	isMoved, err := findMovedRows(a, underFormerNames)
+	for i, row := range rows {
+		if isMoved[i] {
+			t.newNames[row.Workload.Job] = names[i]
+			row.Allocation.RunID, row.Workload.Job = row.ID(), names[i] // it is staged under that ID
+		}
+	}
+	return err
 }
 
 // workloadsPerPage keeps a response at about a megabyte.

@@ -16,7 +16,6 @@ import (
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -61,20 +60,6 @@ func (j *comparedJobs) storedRuns(ctx context.Context, daemon cmdutil.Daemon) co
 	}
 }
 
-func stagedRows(staged *ingest.Staged) conflict.Runs {
-	return func(yield func(model.Run, error) bool) {
-		for m, err := range staged.All() {
-			if err != nil {
-				yield(model.Run{}, err)
-				return
-			}
-			if !yield(wire.ToRun(m)) {
-				return
-			}
-		}
-	}
-}
-
 // comparedTable is what the comparison with stored runs needs to know of a table, beside its rows.
 type comparedTable struct {
 	jobs   comparedJobs
@@ -86,16 +71,35 @@ type comparedTable struct {
 	// rowJobs has all jobs of the table's rows.
 	rowJobs map[string]bool
 	order   lineOrder
+	// newNames has the present name of each job that has been renamed since an earlier import of the table.
+	newNames map[string]string
 	// interrupted are the rows of a dump that are attempts, but no runs.
 	interrupted []*karasuv1.InterruptedAttempt
 }
 
+// sizeReadings gives the other readings of the table's rows their sizes.
+func (t *comparedTable) sizeReadings(staged *sizedTable) {
+	for i, d := range t.doubts {
+		t.doubts[i].Run = staged.sized(d.Run)
+	}
+	for i, r := range t.reread {
+		t.reread[i] = runtable.Reread{Run: staged.sized(r.Run), Former: staged.sized(r.Former)}
+	}
+}
+
 // store sends a table to the daemon, and resolves its conflicts with the runs stored before.
 // Runs are replaced only after the table's other rows were accepted.
-func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *comparedTable, r *importResult) error {
+func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTable, r *importResult) error {
 	daemon, err := a.Client()
 	if err != nil {
 		return err
+	}
+	if !table.account.IsDump {
+		if err := staged.readStored(a, daemon, c.hasJob); err != nil {
+			return err
+		}
+		staged.noteSecondUnit(a)
+		table.sizeReadings(staged)
 	}
 	benchmarks, err := c.benchmarksOfStoredJobs(staged)
 	if err == nil {
@@ -153,7 +157,7 @@ func (c importTable) store(a *cmdutil.App, staged *ingest.Staged, table *compare
 	for _, found := range slices.Concat(toReplace, toRetire) {
 		omitRows(staged, found)
 	}
-	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged, Interrupted: table.interrupted, Replace: c.Replace})
+	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged.Staged, Interrupted: table.interrupted, Replace: c.Replace})
 	r.addAnswer(a, answer)
 	if err != nil {
 		return err
@@ -191,14 +195,14 @@ func (c importTable) divide(conflicts []conflict.Conflict) (toKeep, toRetire, to
 	return toKeep, toRetire, toReplace
 }
 
-func omitRows(staged *ingest.Staged, found conflict.Conflict) {
+func omitRows(staged *sizedTable, found conflict.Conflict) {
 	for _, row := range found.Rows {
 		staged.Omit(row.ID())
 	}
 }
 
 // skipUndecided omits the rows that wait for the user's choice of an outcome column.
-func (r *importResult) skipUndecided(a *cmdutil.App, staged *ingest.Staged, rows []runtable.Doubt) {
+func (r *importResult) skipUndecided(a *cmdutil.App, staged *sizedTable, rows []runtable.Doubt) {
 	if len(rows) == 0 {
 		return
 	}

@@ -66,29 +66,41 @@ func (r *importResult) replace(a *cmdutil.App, conflicts []conflict.Conflict, ke
 // withoutMovedRows drops the conflicts in which the stored runs are the table's own rows, after a change of their job. An
 // unchanged table corrects nothing, so only --replace undoes that change.
 func withoutMovedRows(a *cmdutil.App, conflicts []conflict.Conflict) ([]conflict.Conflict, error) {
+	var rows []model.Run
+	for _, found := range conflicts {
+		rows = append(rows, found.Rows...)
+	}
+	moved, err := findMovedRows(a, rows)
+	isMoved := map[string]bool{}
+	for i := range moved {
+		isMoved[rows[i].ID()] = true
+	}
+	return slices.DeleteFunc(conflicts, func(found conflict.Conflict) bool {
+		return !slices.ContainsFunc(found.Rows, func(row model.Run) bool { return !isMoved[row.ID()] })
+	}), err
+}
+
+// findMovedRows returns the positions of the rows whose stored runs have been renamed or relabelled with their jobs.
+func findMovedRows(a *cmdutil.App, rows []model.Run) (map[int]bool, error) {
 	daemon, err := cmdutil.Service(a, karasuv1connect.NewCorrectionServiceClient)
 	if err != nil {
 		return nil, err
 	}
-	var rows []*karasuv1.Run
-	for _, found := range conflicts {
-		for _, row := range found.Rows {
-			rows = append(rows, wire.FromRun(row))
+	isMoved := map[int]bool{}
+	for first := 0; first < len(rows); first += fullRequestRows {
+		request := new(karasuv1.FindMovedRowsRequest)
+		for _, row := range rows[first:min(first+fullRequestRows, len(rows))] {
+			request.Rows = append(request.Rows, wire.FromRun(row))
 		}
-	}
-	isMoved := map[string]bool{}
-	for batch := range slices.Chunk(rows, fullRequestRows) {
-		res, err := daemon.FindMovedRows(a.Ctx, connect.NewRequest(&karasuv1.FindMovedRowsRequest{Rows: batch}))
+		res, err := daemon.FindMovedRows(a.Ctx, connect.NewRequest(request))
 		if err != nil {
 			return nil, err
 		}
 		for _, at := range res.Msg.GetPositions() {
-			isMoved[batch[at].GetId()] = true
+			isMoved[first+int(at)] = true
 		}
 	}
-	return slices.DeleteFunc(conflicts, func(found conflict.Conflict) bool {
-		return !slices.ContainsFunc(found.Rows, func(row model.Run) bool { return !isMoved[row.ID()] })
-	}), nil
+	return isMoved, nil
 }
 
 // onlyUpdatesChecksum reports whether a guessed run is stored again only because other lines of its file have changed.

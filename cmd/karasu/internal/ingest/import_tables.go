@@ -79,6 +79,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		return err
 	}
 	c.storedJobs = sync.OnceValues(func() (map[string]bool, error) { return listJobs(a) })
+	c.importedJobs = map[string]bool{}
 	paths := slices.DeleteFunc(slices.Clone(c.Files), func(name string) bool { return name == "-" })
 	options.Attempts = runtable.FindAttempts(a.Ctx, paths, options)
 	if len(c.Files) == 1 {

@@ -14,7 +14,6 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
-	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -28,13 +27,13 @@ const (
 // benchmarks are a table's rows for the jobs that already have runs.
 type benchmarks map[string][]model.Run
 
-func (c importTable) benchmarksOfStoredJobs(staged *ingest.Staged) (benchmarks, error) {
+func (c importTable) benchmarksOfStoredJobs(staged *sizedTable) (benchmarks, error) {
 	if staged.Runs > maxBenchmarkRows {
 		return nil, nil
 	}
 	stored, _ := c.storedJobs() // the comparison with stored runs reports an error
 	found := benchmarks{}
-	for row, err := range stagedRows(staged) {
+	for row, err := range staged.rows() {
 		if err != nil {
 			return nil, err
 		}

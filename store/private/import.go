@@ -3,15 +3,12 @@ package private
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
-	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
 // Import is one request of an import.
@@ -40,7 +37,7 @@ type Correction struct {
 	IsApplied bool
 }
 
-// revision is a stored run with its next version, which has the same ID unless it is no row of a dump.
+// revision is a stored run with its next version, which has the same ID.
 type revision struct{ before, after model.Run }
 
 // jobImport is what an import does to one job.
@@ -59,7 +56,7 @@ type jobImport struct {
 	staysHeld bool
 }
 
-// importPlan is what an import does to the jobs that have allocations.
+// importPlan is what an import does to the jobs whose sizes are derived.
 type importPlan struct {
 	Imported
 	replace bool
@@ -75,7 +72,7 @@ func (p *importPlan) of(job string) *jobImport {
 	return p.jobs[job]
 }
 
-// Import stores runs, all or none, as [DB.AddRuns] does. A row of a dump that is a stored run adds to that run. If the
+// Import stores runs, all or none, as [DB.AddRuns] does. A row that is a stored run adds to that run. If the
 // new runs change their job's unit, the others follow afterwards, and [DB.FinishChanges] completes that after an error.
 func (d *DB) Import(ctx context.Context, in Import) (Imported, error) {
 	rows, err := validate(in.Runs)
@@ -115,7 +112,7 @@ func (d *DB) Import(ctx context.Context, in Import) (Imported, error) {
 	return plan.Imported, err
 }
 
-// divide gives the plan the rows of the jobs that have allocations, and returns the others.
+// divide gives the plan the rows of the jobs whose sizes are derived, and returns the others.
 func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation.Interruption) (plain []model.Run) {
 	for _, i := range interrupted {
 		j := plan.of(model.NormalizeName(i.Job))
@@ -123,7 +120,7 @@ func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation
 	}
 	for i := range rows {
 		rows[i].Allocation.RunID = ""
-		if job := rows[i].Workload.Job; rows[i].Allocation.IsKnown() || d.jobs.get(job).GetAllocated() {
+		if job := rows[i].Workload.Job; allocation.IsDerived(&rows[i]) || d.jobs.get(job).GetAllocated() {
 			plan.of(job)
 		}
 	}
@@ -168,12 +165,12 @@ func (d *DB) planJob(ctx context.Context, plan *importPlan, j *jobImport) error 
 		j.rows = slices.DeleteFunc(j.rows, func(row model.Run) bool { return plan.isFound[row.ID()] })
 	}
 	rows := slices.Concat(j.rows, j.renamed)
-	stored, err := d.runsAround(ctx, j.job, rows, j.interrupted)
+	stored, err := d.runsToMatch(ctx, j.job, rows, j.interrupted)
 	if err != nil {
 		return err
 	}
 	next, isMatched, corrections := slices.Clone(stored), make([]bool, len(stored)), len(plan.Corrections)
-	for i, at := range allocation.Match(rows, stored) {
+	for i, at := range allocation.Match(rows, stored, d.sizing.catalog()) {
 		row, isRenamed := rows[i], i >= len(j.rows)
 		if at == allocation.NoMatch {
 			if !isRenamed {
@@ -201,9 +198,9 @@ func (d *DB) planJob(ctx context.Context, plan *importPlan, j *jobImport) error 
 
 // merge returns the next version of a row's stored run, and notes a correction.
 func (d *DB) merge(plan *importPlan, stored, row model.Run, replace bool) model.Run {
-	if !row.Allocation.FromDump { // it comes from an export or a table that has no allocations
-		amendFrom(&stored, row)
-		return stored
+	if !row.Allocation.FromDump {
+		amendFrom(&stored, withoutVersionMark(row, d.jobs.get(stored.Workload.Job)))
+		return allocation.Adopt(stored, row)
 	}
 	// A row that is imported as before does not undo the labels that its job has been given since.
 	moved := d.AfterMoves(row, false)
@@ -211,7 +208,7 @@ func (d *DB) merge(plan *importPlan, stored, row model.Run, replace bool) model.
 		row = moved
 		row.Doubts = stored.Doubts.With(model.Doubt{Reason: model.DoubtGuessedReading})
 	}
-	merged, isContradicted := allocation.Merge(stored, row, replace, d.sizing.machines)
+	merged, isContradicted := allocation.Merge(stored, row, replace, d.sizing.catalog())
 	isRelabelled := merged.Workload.Topic() != stored.Workload.Topic() || merged.Configuration != stored.Configuration
 	if isContradicted || isRelabelled || merged.Outcome != stored.Outcome {
 		plan.Corrections = append(plan.Corrections, Correction{stored, row, replace || !isContradicted})
@@ -227,13 +224,15 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	}
 	hadAllocations := d.jobs.get(j.job).GetAllocated()
 	var unsized []*model.Run
-	adopts := false
+	adopts, adoptsDump := false, false
 	for i := range j.added {
 		unsized = append(unsized, &j.added[i])
 	}
 	for i := range j.revised {
 		r := &j.revised[i]
-		adopts = adopts || !r.before.Allocation.IsKnown()
+		if !r.before.Allocation.IsKnown() && r.after.Allocation.IsKnown() {
+			adopts, adoptsDump = true, adoptsDump || r.after.Allocation.FromDump
+		}
 		shapes.add(&r.before, -1)
 		if r.after.Configuration != r.before.Configuration || r.after.Workload.Topic() != r.before.Workload.Topic() {
 			unsized = append(unsized, &r.after)
@@ -262,7 +261,7 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	}
 
 	// The first runs that get an allocation may end a doubt that the user has never answered.
-	if mayRedrawCurve := j.changesUnit || shapes.someLackAllocation(); adopts && !hadAllocations && mayRedrawCurve {
+	if mayRedrawCurve := j.changesUnit || adoptsDump && shapes.someLackAllocation(); adopts && !hadAllocations && mayRedrawCurve {
 		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
 	}
 	return err
@@ -294,70 +293,4 @@ func (j *jobImport) store(t *indexTxn) error {
 		}
 	}
 	return t.revise(j.job, j.revised)
-}
-
-// errPastWindow ends a scan of runs in their order of time.
-var errPastWindow = errors.New("past the window")
-
-// runsAround returns those runs of a job that may be one of some rows, or another attempt of it. A long dump arrives
-// in many requests, so reading the whole job for each would take quadratic time.
-func (d *DB) runsAround(ctx context.Context, job string, rows []model.Run, interrupted []allocation.Interruption) (runs []model.Run, _ error) {
-	var starts []int64
-	var longest time.Duration
-	for i := range rows {
-		if rows[i].Origin == "" {
-			starts, longest = append(starts, int64(order(rows[i]))), max(longest, rows[i].Runtime())
-		}
-	}
-	for _, i := range interrupted {
-		starts, longest = append(starts, 1000*i.Start), max(longest, time.Duration(i.Seconds)*time.Second)
-	}
-	switch {
-	case len(starts) == 0:
-		return nil, nil
-	case slices.Min(starts) == 0:
-		return d.Runs(ctx, Filter{Job: job})
-	}
-	margin := (allocation.LongestRequeue + allocation.LargestShift + longest).Milliseconds()
-	undated, dated := [2]uint64{0, 0}, [2]uint64{uint64(max(slices.Min(starts)-margin, 1)), uint64(slices.Max(starts) + margin)}
-	err := d.kv.View(func(t *kv.Txn) error {
-		for _, e := range d.table.matching(Filter{Job: job}) {
-			for _, window := range [][2]uint64{undated, dated} {
-				var r kv.Range
-				if window[0] > 0 {
-					r.After = binary.BigEndian.AppendUint64(nil, window[0])
-				}
-				err := scanIndex(ctx, t, e, r, func(ref runRef) error {
-					if binary.BigEndian.Uint64(ref.position) > window[1] {
-						return errPastWindow
-					}
-					run, err := ref.read(t)
-					runs = append(runs, run)
-					return err
-				})
-				if err != nil && !errors.Is(err, errPastWindow) {
-					return err
-				}
-			}
-		}
-		return nil
-	})
-	return runs, err
-}
-
-// KnownRows reports for each row of one job whether it is stored, in any reading that an import recognises.
-func (d *DB) KnownRows(ctx context.Context, job string, rows []model.Run) ([]bool, error) {
-	stored, err := d.Runs(ctx, Filter{Job: job})
-	if err != nil {
-		return nil, err
-	}
-	isStored := make(map[uint64]bool, len(stored))
-	for i := range stored {
-		isStored[RunMark(&stored[i])] = true
-	}
-	known := make([]bool, len(rows))
-	for i, at := range allocation.Match(rows, stored) {
-		known[i] = at != allocation.NoMatch || isStored[RunMark(&rows[i])]
-	}
-	return known, nil
 }

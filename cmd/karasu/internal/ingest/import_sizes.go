@@ -1,0 +1,161 @@
+package ingest
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/wire"
+)
+
+// The daemon derives the size of a row that counts cores, ranks or GPUs. To describe such a row and to compare it with
+// stored runs, the command applies the same rules. What is stored does not depend on that.
+
+// jobShapes has the shapes of some runs of each job.
+type jobShapes map[string]map[allocation.Shape]bool
+
+func (s jobShapes) add(r model.Run) {
+	if s[r.Workload.Job] == nil {
+		s[r.Workload.Job] = map[allocation.Shape]bool{}
+	}
+	s[r.Workload.Job][allocation.ShapeOf(&r)] = true
+}
+
+// sizedTable is a staged table whose rows have the sizes that they are stored with, or will be.
+type sizedTable struct {
+	*ingest.Staged
+	machines *catalog.Catalog
+	// derived has the rows whose sizes are derived, and stored the runs of their jobs once those have been read.
+	derived, stored jobShapes
+	// sizes has the results of [allocation.Sizes] for each job, and present those of [sizedTable.sizeOf].
+	sizes   map[string]map[allocation.Shape]model.Configuration
+	present map[jobShape]model.Configuration
+}
+
+type jobShape struct {
+	job   string
+	shape allocation.Shape
+}
+
+func newSizedTable(machines *catalog.Catalog) *sizedTable {
+	return &sizedTable{
+		machines: machines, derived: jobShapes{}, stored: jobShapes{},
+		sizes: map[string]map[allocation.Shape]model.Configuration{}, present: map[jobShape]model.Configuration{},
+	}
+}
+
+func (t *sizedTable) add(row model.Run) {
+	if allocation.IsDerived(&row) {
+		t.derived.add(row)
+	}
+}
+
+// readStored makes the sizes those of the daemon's home, instead of an empty one.
+func (t *sizedTable) readStored(a *cmdutil.App, daemon cmdutil.Daemon, hasJob func(string) bool) error {
+	jobs := comparedJobs{names: map[string]bool{}}
+	for job := range t.derived {
+		if hasJob(job) {
+			jobs.add(model.Run{Workload: model.Workload{Job: job}})
+		}
+	}
+	for run, err := range jobs.storedRuns(a.Ctx, daemon) {
+		if err != nil {
+			return err
+		}
+		if t.derived[run.Workload.Job] != nil {
+			t.stored.add(run)
+		}
+	}
+	clear(t.sizes)
+	clear(t.present)
+	return nil
+}
+
+// sizeOf prefers the present size of a stored run with the same resources, since the table may be about to change its unit.
+func (t *sizedTable) sizeOf(job string, shape allocation.Shape) model.Configuration {
+	if t.sizes[job] == nil {
+		all := slices.AppendSeq(slices.Collect(maps.Keys(t.derived[job])), maps.Keys(t.stored[job]))
+		t.sizes[job] = allocation.Sizes(all, t.machines)
+	}
+	if size, isKnown := t.present[jobShape{job, shape}]; isKnown {
+		return size
+	}
+	size := cmp.Or(t.sizes[job][shape], shape.Size)
+	var same []model.Configuration
+	for stored := range t.stored[job] {
+		if allocation.SameSize(shape, stored, t.machines) {
+			same = append(same, stored.Size)
+		}
+	}
+	if len(same) > 0 && !slices.Contains(same, size) {
+		size = slices.MinFunc(same, func(a, b model.Configuration) int { return cmp.Compare(a.String(), b.String()) })
+	}
+	t.present[jobShape{job, shape}] = size
+	return size
+}
+
+// size returns that of any row.
+func (t *sizedTable) size(row model.Run) model.Configuration {
+	if !allocation.IsDerived(&row) {
+		return row.Configuration
+	}
+	return t.sizeOf(row.Workload.Job, allocation.ShapeOf(&row))
+}
+
+// sized returns a row with its size, and the ID under which it is staged. The rows of a dump are compared without their sizes.
+func (t *sizedTable) sized(row model.Run) model.Run {
+	if row.Allocation.FromDump {
+		return row
+	}
+	size := t.size(row)
+	if size == row.Configuration {
+		return row
+	}
+	if read := row.Configuration.MachineType; read != size.MachineType && catalog.IsStandInForGPU(row.Workload.Infrastructure, read) {
+		row.GPUModel = catalog.ModelOfStandIn(read)
+	}
+	row.Allocation.RunID = row.ID()
+	row.Configuration = size
+	return row
+}
+
+func (t *sizedTable) rows() conflict.Runs {
+	return func(yield func(model.Run, error) bool) {
+		for m, err := range t.All() {
+			var row model.Run
+			if err == nil {
+				row, err = wire.ToRun(m)
+			}
+			if !yield(t.sized(row), err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// noteSecondUnit says how to join the units of the first job that will count both nodes and their parts.
+func (t *sizedTable) noteSecondUnit(a *cmdutil.App) {
+	for _, job := range slices.Sorted(maps.Keys(t.stored)) {
+		hasParts, isInTable := map[string]bool{}, map[model.Configuration]bool{}
+		for shape := range t.derived[job] {
+			size := t.sizeOf(job, shape)
+			isInTable[size] = true
+			if part, isPart := catalog.ParsePart(size.MachineType); isPart {
+				hasParts[part.Node] = true
+			}
+		}
+		for stored := range t.stored[job] {
+			if !stored.Allocation.IsKnown() && hasParts[stored.Size.MachineType] && !isInTable[stored.Size] {
+				a.Note("the job %q also has runs that count whole nodes; if their table counts cores, ranks or GPUs, import it again, so that all runs have one unit", report.Clean(model.Clip(job)))
+				return
+			}
+		}
+	}
+}
