@@ -17,6 +17,8 @@ type Shape struct {
 	Allocation model.Allocation
 	// GPUModel is set only for a run without an allocation on the stand-in gpu.
 	GPUModel string
+	// IsReplaced is true for a run without an allocation that another has replaced. It states no unit.
+	IsReplaced bool
 	// HasEarlierID is true for a run of a table whose ID does not follow from its present size.
 	HasEarlierID bool
 }
@@ -30,7 +32,7 @@ func ShapeOf(r *model.Run) Shape {
 	if a.IsKnown() {
 		return s
 	}
-	a.MayBeCores = r.Doubts.Has(model.DoubtPhysicalCores)
+	a.MayBeCores, s.IsReplaced = r.Doubts.Has(model.DoubtPhysicalCores), r.Doubts.Has(model.DoubtReplaced)
 	if s.Infrastructure == model.Unlabelled && s.Size.MachineType == anyGPU {
 		s.GPUModel = r.GPUModel
 	}
@@ -147,6 +149,8 @@ type group struct {
 	runs       []Shape
 	// stated has the machine types in which something else counts the job's sizes.
 	stated []string
+	// searchCountsNodes is true if a search or a tuning does so on this node.
+	searchCountsNodes bool
 	// avoidsNodes is true if the runs count parts even if they fill their nodes, unless a unit is stated.
 	avoidsNodes bool
 }
@@ -155,8 +159,9 @@ func (g *group) add(s Shape) {
 	switch name := s.Size.MachineType; {
 	case s.Allocation.IsKnown():
 		g.runs = append(g.runs, s)
+	case s.IsReplaced:
 	case strings.EqualFold(name, g.node.Name):
-		g.stated = append(g.stated, g.node.Name)
+		g.stated, g.searchCountsNodes = append(g.stated, g.node.Name), g.searchCountsNodes || s.Size.ScaleOut == 0
 	default:
 		g.stated = append(g.stated, name)
 	}
@@ -216,26 +221,36 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		return cmp.Or(a.Nodes, (a.CPUs+nodeCPUs-1)/nodeCPUs, (a.GPUs+nodeGPUs-1)/nodeGPUs)
 	}
 
+	// The catalog has a partition's usual node, and some may be larger.
+	cpusOnEachNode := func(a model.Allocation) int { return min(a.CPUs/nodesOf(a), nodeCPUs) }
+	fills := func(a model.Allocation) bool {
+		switch a = withWholeNodes(a, g.node); {
+		case leavesNodesUnfilled(a):
+			return false
+		case usesGPUs(a):
+			return a.GPUs >= nodesOf(a)*g.node.GPUs
+		case a.Nodes == 0:
+			return a.CPUs%nodeCPUs == 0
+		}
+		hasThreadsOff := g.hasThreads && ThreadsPerCore*cpusOnEachNode(a) == nodeCPUs
+		return catalog.Part{CPUs: cpusOnEachNode(a)}.Fills(nodeCPUs, 0) || hasThreadsOff || mayUseGPUs(a)
+	}
+
 	var cpusPerNode, cpusPerGPU, gpus, cpusBesideGPUs span
 	allFillGPUs, allFillCPUs, haveEvenNodes, spanNodes := true, true, true, false
 	for _, s := range g.runs {
 		switch a := withWholeNodes(s.Allocation, g.node); {
 		case usesGPUs(a):
-			allFillGPUs = allFillGPUs && a.GPUs >= nodesOf(a)*g.node.GPUs && !leavesNodesUnfilled(a)
+			allFillGPUs = allFillGPUs && fills(a)
 			gpus.add(a.GPUs, 1)
 			cpusBesideGPUs.add(a.CPUs, 1)
 			if a.CPUs > 0 {
 				cpusPerGPU.add(max(a.CPUs/a.GPUs, 1), 1)
 			}
 		case a.CPUs > 0:
-			perNode := min(a.CPUs/nodesOf(a), nodeCPUs) // the catalog has a partition's usual node, and some may be larger
+			perNode := cpusOnEachNode(a)
 			cpusPerNode.add(max(perNode, 1), 1)
-			fills := a.CPUs%nodeCPUs == 0 && !leavesNodesUnfilled(a)
-			if a.Nodes > 0 {
-				hasThreadsOff := g.hasThreads && 2*perNode == nodeCPUs
-				fills = catalog.Part{CPUs: perNode}.Fills(nodeCPUs, 0) || hasThreadsOff || mayUseGPUs(a)
-			}
-			allFillCPUs = allFillCPUs && fills
+			allFillCPUs = allFillCPUs && fills(a)
 			haveEvenNodes, spanNodes = haveEvenNodes && a.CPUs == a.Nodes*perNode, spanNodes || a.Nodes > 1
 		}
 	}
@@ -266,12 +281,23 @@ func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configurat
 		return a.CPUs > 0 && a.CPUs%unit.CPUs == 0 && (!usesGPUs(a) || isStudyOfCPUs)
 	}
 
+	// One smaller run must not take the others from the curve of a search, or of a table of nodes. Other runs in a dump's
+	// job may have been read from an earlier dump without their allocations, so their nodes say less.
+	staysOnStatedNodes := func(a model.Allocation) bool {
+		if !a.FromDump {
+			return fills(a)
+		}
+		hasUsualCPUs := !usesGPUs(a) && a.Nodes > 0 && sameCPUs*float64(cpusOnEachNode(a)) >= cpusPerNode.most
+		return g.searchCountsNodes && !lacksItsGPUs(a) && (fills(a) || hasUsualCPUs)
+	}
+
 	stated, node, core := g.units(), catalog.Part{}, catalog.Part{CPUs: 1}
 	return func(a model.Allocation) model.Configuration {
 		unit := core
 		fillsNodes := describes(node, a) && (usesGPUs(a) || a.CPUs == 0 || allFillCPUs)
 		hasEqualParts := haveEvenNodes && spanNodes && !cpusPerNode.varies(1) && !lacksItsGPUs(a)
-		switch at := slices.IndexFunc(stated, func(unit catalog.Part) bool { return describes(unit, a) }); {
+		applies := func(unit catalog.Part) bool { return describes(unit, a) || unit == node && staysOnStatedNodes(a) }
+		switch at := slices.IndexFunc(stated, applies); {
 		case at >= 0:
 			unit = stated[at]
 		case usesGPUs(a) && (!allFillGPUs || g.avoidsNodes):

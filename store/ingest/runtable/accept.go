@@ -68,6 +68,7 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
 		t.noteGPUParts(p, record)
+		t.doubtUnclearGPUs(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
 		t.holdUnclearCells(p, record, r)
 		t.reportDoubts(record, r)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // reviewNames puts the time and the size that names chose to the checks of a guess. Where a bare table
@@ -58,8 +59,10 @@ func (t *Table) ask(doubt model.Doubt, question string) {
 // HasOpenQuestion reports whether a run is in doubt until a flag or the catalog says how to read its table.
 func HasOpenQuestion(r model.Run) bool {
 	lacksTypeOfGPU := r.Doubts.Has(model.DoubtMixedGPUs, model.DoubtOtherGPU)
-	hasUnclearGPUs := r.Doubts.Has(model.DoubtMovedToOtherGPU, model.DoubtMergedGPUs, model.DoubtUncountedGPUs)
-	return HasAmbiguousCount(r) || lacksTypeOfGPU || hasUnclearGPUs || questionOf(r).Exists()
+	hasUnclearGPUs := r.Doubts.Has(model.DoubtMovedToOtherGPU, model.DoubtMergedGPUs, model.DoubtUncountedGPUs, model.DoubtGPUsPerNode)
+	unused := r.Doubts.Find(model.DoubtUnequalWork).Subject
+	hasUnusedGPUs := heading.CountOf(unused) == heading.GPUs || heading.PerNodeOf(unused) == heading.GPUs
+	return HasAmbiguousCount(r) || lacksTypeOfGPU || hasUnclearGPUs || hasUnusedGPUs || questionOf(r).Exists()
 }
 
 // questionOf returns the doubt that [Table.ask] has given a run, if any.

@@ -31,7 +31,10 @@ func TestCountsInCellsBesideMachineTypes(t *testing.T) {
 		{"both readings", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", "4xa100 2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
 		{"a study of placement", "gpu,nodes,time|A100,1,1000|4x A100,1,300|4x A100,2,280", "2xa100 1xa100 1xa100 (held)", "of each node or of all nodes", onFour},
 		{"neither reading", "gpu,nodes,time|8x A100,1,1000|8x A100,2,540", "2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
-		{"a column of counts beside nodes", "gpu,gpus,nodes,runtime_s|A100,2,1,1000|A100,4,2,540", "2xa100 1xa100", `--size "gpus=gpus"`, onFour},
+		{"a column of counts beside nodes", "gpu,gpus,nodes,runtime_s|A100,2,1,1000|A100,4,2,540", "2xa100 2" + one, `--size "gpus=gpus"`, onFour},
+		{"such a column that fits only each node", "gpus,nodes,runtime_s|2,1,1000|2,4,300", "8" + one + " 2" + one, "", onFour},
+		{"a column of GPUs per node", "gpus_per_node,nodes,runtime_s|2,1,1000|2,2,540", "4" + one + " 2" + one, "", onFour},
+		{"a total beside the GPUs per node", "gpus,gpus_per_node,runtime_s|2,2,1000|4,2,540", "4" + one + " 2" + one, "", onFour},
 
 		{"a series for each model", "gpu,gpus,time|A100,4,1000|A100,8,520|V100,4,2000|V100,8,1100", "j-a100: 2xvolta 1xvolta j-v100: 2xvolta 1xvolta", "", inLab("machine_type", "volta")},
 		{"sockets", "job,hardware,nodes,time|c,2x EPYC 7763,1,9000|c,2x EPYC 7763,2,4600|g,4x A100,1,280", "c: 2xa100 1xa100 g: 1xa100", "", onFour},

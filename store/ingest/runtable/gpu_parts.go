@@ -2,10 +2,12 @@ package runtable
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -16,73 +18,106 @@ import (
 type gpusOnNodes struct {
 	count, nodes int
 	node         NodeSize
+	// isUnclear is true if the count may be either that of each node or that of all.
+	isUnclear bool
 }
 
 // gpuCountColumn is a column of GPUs beside the nodes.
 type gpuCountColumn struct {
 	at       int
 	nodeSize func(infrastructure, machineType string) NodeSize
-	// readings has the keys of [plan.jobWithoutSeries].
+	// readings has the keys of [plan.jobWithoutSeries]. It is nil if the column's name says that it counts those of each node.
 	readings map[string]cellReading
+	// isIgnored is true if the user has excluded the column, which an earlier import may have read.
+	isIgnored bool
 }
 
 // gpusOnNodes is false unless both the row and its machine type have a known number of GPUs.
-func (p *plan) gpusOnNodes(record []string) (g gpusOnNodes, isKnown bool) {
-	var reading cellReading // a job that begins after the sampled rows has none
-	nodeOf := func(nodeSize func(string, string) NodeSize) NodeSize {
-		if machineType := p.get(record, "machine_type"); !catalog.IsPart(machineType) {
-			return nodeSize(p.infrastructureOf(record), machineType)
+func (p *plan) gpusOnNodes(record []string) (_ gpusOnNodes, isKnown bool) {
+	if c := p.gpus; c != nil && c.mayCountParts && p.counted == nil {
+		if reading, _ := p.readingOf(record); reading.isUnclear || p.countedGPUs(record).count > 0 {
+			return p.gpusInReading(record, p.countedGPUs(record).count, reading, c.nodeSize)
 		}
-		return NodeSize{}
 	}
-	if p.gpus != nil && p.gpus.mayCountParts {
-		g.count, g.node = p.countedGPUs(record).count, nodeOf(p.gpus.nodeSize)
-		reading, _ = p.readingOf(record)
+	if c := p.gpuCounts; c != nil && !c.isIgnored {
+		return p.gpusInColumn(record)
 	}
-	if c := p.gpuCounts; c != nil && g.count == 0 && !reading.isUnclear {
-		g.count, _ = p.count(value(record, c.at)) // any other cell leaves the row on its nodes
-		g.node, reading = nodeOf(c.nodeSize), c.readings[p.jobWithoutSeries(record)]
+	return gpusOnNodes{}, false
+}
+
+// gpusOfRow also covers a table whose size counts GPUs. r has the row's workload and its whole node.
+func (p *plan) gpusOfRow(record []string, r model.Run) (_ gpusOnNodes, isKnown bool) {
+	if p.counted != nil {
+		return p.gpusWithDivisor(record, r)
 	}
-	if g.count == 0 || g.node.GPUs == 0 || reading.isUnclear || p.counted != nil {
-		return g, false
-	}
+	return p.gpusOnNodes(record)
+}
+
+// gpusInColumn leaves a row on its nodes if its cell has no count, or if it has several nodes and the count may be either.
+func (p *plan) gpusInColumn(record []string) (_ gpusOnNodes, isKnown bool) {
+	c := p.gpuCounts
+	count, _ := p.count(value(record, c.at))
+	reading := c.readings[p.jobWithoutSeries(record)]
+	g, isKnown := p.gpusInReading(record, count, reading, c.nodeSize)
+	g.isUnclear = isKnown && reading.isUnclear && g.nodes > 1
+	return g, isKnown && !g.isUnclear
+}
+
+// gpusInReading takes the zero reading for a job that begins after the sampled rows.
+func (p *plan) gpusInReading(record []string, count int, reading cellReading, nodeSize func(string, string) NodeSize) (g gpusOnNodes, isKnown bool) {
+	machineType := p.get(record, "machine_type")
+	g.count, g.node = count, nodeSize(p.infrastructureOf(record), machineType)
 	g.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
 	if isTotal := reading.areTotals || g.count > int(g.node.GPUs); !isTotal {
 		g.count *= g.nodes
 	}
-	return g, g.nodes > 0 && g.count <= model.MaxScaleOut
+	return g, g.nodes > 0 && g.count > 0 && g.count <= model.MaxScaleOut && g.node.GPUs > 0 && !catalog.IsPart(machineType)
+}
+
+// gpusWithDivisor is [plan.gpusOnNodes] for a row that counts GPUs, with their stated number on each node.
+func (p *plan) gpusWithDivisor(record []string, r model.Run) (g gpusOnNodes, isKnown bool) {
+	c := p.counted
+	if c == nil || c.unit != heading.GPUs || c.countsHardware() || !c.countsPartsOf(r) {
+		return g, false
+	}
+	g.node = c.sizeOf(r)
+	g.count, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
+	perNode, err := p.divisor(record, g.node)
+	if err == nil && !c.besideNodes && g.count%int(perNode) == 0 {
+		g.nodes = g.count / int(perNode)
+	}
+	return g, err == nil && g.count > 0 && g.node.GPUs > 0
 }
 
 func (g gpusOnNodes) fillsNodes() bool { return g.count == g.nodes*int(g.node.GPUs) }
 
-// size counts single GPUs, each with an equal share of the node's CPUs.
-func (g gpusOnNodes) size(node string) model.Configuration {
-	part := catalog.Part{Node: node, CPUs: max(int(g.node.Cores/g.node.GPUs), 1), GPUs: 1}
-	return model.Configuration{MachineType: part.MachineType(), ScaleOut: g.count}
-}
-
-// allocation omits nodes that cannot hold the GPUs.
-func (g gpusOnNodes) allocation() model.Allocation {
-	a := model.Allocation{GPUs: g.count, ListsGPUs: true}
-	if g.count <= g.nodes*int(g.node.GPUs) {
-		a.Nodes = g.nodes
+// onRun gives a run on the whole node these GPUs, each with an equal share of the CPUs. It omits nodes that cannot hold them.
+func (g gpusOnNodes) onRun(r model.Run) model.Run {
+	part := catalog.Part{Node: r.Configuration.MachineType, CPUs: max(int(g.node.Cores/g.node.GPUs), 1), GPUs: 1}
+	r.Configuration = model.Configuration{MachineType: part.MachineType(), ScaleOut: g.count}
+	r.Allocation = model.Allocation{Nodes: g.nodes, GPUs: g.count, ListsGPUs: true}
+	if g.count > g.nodes*int(g.node.GPUs) {
+		r.Allocation = allocation.Counting(g.count, part, 0)
 	}
-	return a
+	return r
 }
 
 // useGPUCounts adopts an unused column of GPUs beside the nodes. Like the counts in a model's cells, its own may be those
-// of each node or of all. If that is unclear for some row, the column also stays among those that are checked for equal work.
+// of each node or of all. If it leaves out some run's GPUs, it also stays among the columns that are checked for equal work.
 func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
-	at := slices.IndexFunc(p.ignored, func(name string) bool { return heading.CountOf(name) == heading.GPUs && !t.isDismissed(name) })
+	at := slices.IndexFunc(p.names, func(name string) bool {
+		countsGPUs := heading.CountOf(name) == heading.GPUs || heading.PerNodeOf(name) == heading.GPUs
+		return countsGPUs && (slices.Contains(p.ignored, name) || t.isDismissed(name))
+	})
 	sizeCountsNodes := p.counted == nil && p.dump == nil && t.opts.Reading.countsNodes()
 	if at == absent || p.gpuCounts != nil || !sizeCountsNodes || t.opts.NodeSize == nil || p.isOnStandIns() {
 		return
 	}
-	name, byJob, readsAllRows := p.ignored[at], map[string][]cellRow{}, true
+	name, byJob, readsAllRows := p.names[at], map[string][]cellRow{}, true
 	for _, record := range s.runRecords(p) {
 		machineType := p.get(record, "machine_type")
 		nodeGPUs := int(t.opts.NodeSize(p.infrastructureOf(record), machineType).GPUs)
-		count, _ := p.count(value(record, p.raw[name]))
+		count, _ := p.count(value(record, at))
 		nodes, _ := p.count(plainName(p.get(record, "nodes")))
 		isCounted := count > 0 && nodeGPUs > 0 && !catalog.IsPart(machineType)
 		if job := p.jobWithoutSeries(record); isCounted {
@@ -93,19 +128,35 @@ func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 	if len(byJob) == 0 {
 		return
 	}
-	p.gpuCounts = &gpuCountColumn{at: p.raw[name], nodeSize: t.opts.NodeSize, readings: map[string]cellReading{}}
-	isUnclear := false
-	for job, rows := range byJob {
-		p.gpuCounts.readings[job] = readCells(rows)
-		isUnclear = isUnclear || p.gpuCounts.readings[job].isUnclear
+	p.gpuCounts = &gpuCountColumn{at: at, nodeSize: t.opts.NodeSize, isIgnored: t.isDismissed(name)}
+	if heading.PerNodeOf(name) != heading.GPUs {
+		p.gpuCounts.readings = map[string]cellReading{}
+		for job, rows := range byJob {
+			p.gpuCounts.readings[job] = readCells(rows)
+		}
 	}
-	if isUnclear {
-		t.note("%q may count the GPUs of each node or of all nodes, so the sizes count whole nodes; if it has each run's total, delete the job's runs and import them with --size %s",
-			model.Clip(name), shellQuoted(name+"=gpus"))
-	} else if readsAllRows {
-		p.ignored = slices.Delete(slices.Clone(p.ignored), at, at+1)
+	if readsAllRows && !p.gpuCounts.isIgnored {
+		p.ignored = slices.DeleteFunc(slices.Clone(p.ignored), func(other string) bool { return other == name })
 	}
 	t.adopt(p, in)
+}
+
+// doubtUnclearGPUs doubts a valid row that is stored on whole nodes only because its count of GPUs has two readings.
+func (t *Table) doubtUnclearGPUs(p *plan, record []string, r *model.Run) {
+	if p.gpuCounts == nil || p.gpuCounts.isIgnored || r.Allocation.IsKnown() {
+		return
+	}
+	if g, _ := p.gpusInColumn(record); !g.isUnclear {
+		return
+	}
+	name := p.names[p.gpuCounts.at]
+	r.Doubts = r.Doubts.With(model.DoubtOf(model.DoubtGPUsPerNode, name))
+	totals := "--size " + shellQuoted(name+"=gpus")
+	if nodes, inFile := p.nameOf("nodes"); inFile {
+		totals += " if it has the totals, or --size " + shellQuoted(nodes+"*"+name+"=gpus") + " if not"
+	}
+	t.notes = appendNew(t.notes, []string{fmt.Sprintf("%q may count the GPUs of each node or of all nodes, so such runs are stored on whole nodes and held; "+
+		"import the table again with --replace and %s", model.Clip(name), totals)})
 }
 
 // noteGPUParts says how a valid row on some of a node's GPUs is counted.

@@ -19,14 +19,16 @@ import (
 
 // readSize gives the run of a row, which already has its workload and its machine type, its size and its allocation.
 func (p *plan) readSize(record []string, r *model.Run) (err error) {
-	if g, isKnown := p.gpusOnNodes(record); isKnown {
-		r.Configuration, r.Allocation = g.size(r.Configuration.MachineType), g.allocation()
-		return nil
-	}
 	if err := p.checkCountOfGPUs(record); err != nil {
 		return err
 	}
 	c := p.counted
+	if g, isKnown := p.gpusOfRow(record, *r); isKnown {
+		if *r = g.onRun(*r); c != nil && !g.fillsNodes() {
+			c.hasParts = true
+		}
+		return nil
+	}
 	count, countErr := p.count(plainName(p.get(record, "nodes")))
 	if c == nil || countErr != nil || !c.countsPartsOf(*r) {
 		r.Configuration.ScaleOut, err = p.nodes(record, *r)

@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
-// Reread is a row that an earlier release stored with another runtime or size, and so under another ID.
+// Reread is a row that an earlier release or other flags stored with another runtime or size, and so under another ID.
 type Reread struct{ Run, Former model.Run }
 
 // reportReread passes on the former reading of a valid row, with each outcome that it may have had.
@@ -16,12 +16,8 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 	if t.opts.OnReread == nil {
 		return
 	}
-	if g, isKnown := p.gpusOnNodes(record); isKnown && !g.fillsNodes() {
-		for _, node := range slices.Compact([]string{p.get(record, "machine_type"), plainName(p.resolve(record, "machine_type", maxExpansion))}) {
-			former := r
-			former.Configuration, former.Allocation = model.Configuration{MachineType: node, ScaleOut: g.nodes}, model.Allocation{}
-			t.opts.OnReread(Reread{r, former})
-		}
+	for _, former := range p.formerGPUReadings(record, r) {
+		t.opts.OnReread(Reread{r, former})
 	}
 	former, wasValid := p.formerReading(record, r)
 	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration && former.Allocation == r.Allocation {
@@ -34,6 +30,37 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 			t.opts.OnReread(Reread{r, former})
 		}
 	}
+}
+
+// formerGPUReadings returns a row on some of a node's GPUs as one on whole nodes, or as one that had all of its share of
+// them. If the user now ignores the column of GPUs, it returns the row with that column instead.
+func (p *plan) formerGPUReadings(record []string, r model.Run) (formers []model.Run) {
+	if p.gpuCounts != nil && p.gpuCounts.isIgnored && !r.Allocation.IsKnown() {
+		if g, isKnown := p.gpusInColumn(record); isKnown {
+			return []model.Run{g.onRun(r)}
+		}
+	}
+	if r.Allocation.GPUs == 0 {
+		return nil
+	}
+	node := p.get(record, "machine_type")
+	r.Configuration.MachineType, r.Allocation = node, model.Allocation{}
+	g, isKnown := p.gpusOfRow(record, r)
+	if !isKnown || g.fillsNodes() {
+		return nil
+	}
+	on := func(machineType string, scaleOut int) {
+		r.Configuration = model.Configuration{MachineType: machineType, ScaleOut: scaleOut}
+		formers = append(formers, r)
+	}
+	for _, name := range slices.Compact([]string{node, plainName(p.resolve(record, "machine_type", maxExpansion))}) {
+		on(name, g.nodes)
+	}
+	if p.counted != nil {
+		perNode, _ := p.divisor(record, g.node) // the row is valid
+		on(catalog.Part{Node: node, CPUs: max(int(g.node.Cores/perNode), 1), GPUs: int(g.node.GPUs / perNode)}.MachineType(), g.count)
+	}
+	return formers
 }
 
 // formerReading ignores a column of units or of GPUs, subtracts the start from the end, lacks --per-node, and takes all threads for those of one rank.

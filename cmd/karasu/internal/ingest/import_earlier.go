@@ -3,6 +3,7 @@ package ingest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -112,6 +114,21 @@ func (t *comparedTable) keepNewNames(a *cmdutil.App, pairs []conflict.Conflict) 
 		}
 	}
 	return err
+}
+
+// noteNewNames says which jobs have been renamed. It reports whether the reading has taken their new names, as it does if no row is new.
+func (r *importResult) noteNewNames(a *cmdutil.App, prefix string, newNames map[string]string) (renamesReading bool) {
+	for _, name := range slices.Sorted(maps.Keys(newNames)) {
+		r.jobs[newNames[name]] = true
+		a.Note("%sthe job %s has been renamed to %s, which keeps its runs; new rows still go to %[2]s, so change --job or the table", prefix, report.Clean(name), report.Clean(newNames[name]))
+	}
+	if hasNewRows := int(r.Imported) > r.Replaced; hasNewRows || r.Reading == nil || len(newNames) == 0 {
+		return false
+	}
+	for _, s := range r.Reading.Jobs {
+		s.Job = cmp.Or(newNames[s.Job], s.Job)
+	}
+	return true
 }
 
 // workloadsPerPage keeps a response at about a megabyte.

@@ -94,13 +94,7 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	if err != nil {
 		return err
 	}
-	if !table.account.IsDump {
-		if err := staged.readStored(a, daemon, c.hasJob); err != nil {
-			return err
-		}
-		staged.noteSecondUnit(a)
-		table.sizeReadings(staged)
-	}
+	table.sizeReadings(staged)
 	benchmarks, err := c.benchmarksOfStoredJobs(staged)
 	if err == nil {
 		err = benchmarks.correctLabels(a, daemon, c.Replace)

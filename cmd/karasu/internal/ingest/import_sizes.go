@@ -58,13 +58,21 @@ func (t *sizedTable) add(row model.Run) {
 }
 
 // readStored makes the sizes those of the daemon's home, instead of an empty one.
-func (t *sizedTable) readStored(a *cmdutil.App, daemon cmdutil.Daemon, hasJob func(string) bool) error {
+func (t *sizedTable) readStored(a *cmdutil.App, hasJob func(string) bool) error {
 	jobs := comparedJobs{names: map[string]bool{}}
 	for job := range t.derived {
 		if hasJob(job) {
 			jobs.add(model.Run{Workload: model.Workload{Job: job}})
 		}
 	}
+	if len(jobs.names) == 0 {
+		return nil
+	}
+	daemon, err := a.Client()
+	if err != nil {
+		return err
+	}
+	clear(t.stored)
 	for run, err := range jobs.storedRuns(a.Ctx, daemon) {
 		if err != nil {
 			return err
@@ -95,7 +103,7 @@ func (t *sizedTable) sizeOf(job string, shape allocation.Shape) model.Configurat
 		}
 	}
 	if len(same) > 0 && !slices.Contains(same, size) {
-		size = slices.MinFunc(same, func(a, b model.Configuration) int { return cmp.Compare(a.String(), b.String()) })
+		size = slices.MinFunc(same, compareSizes)
 	}
 	t.present[jobShape{job, shape}] = size
 	return size
@@ -140,22 +148,38 @@ func (t *sizedTable) rows() conflict.Runs {
 	}
 }
 
-// noteSecondUnit says how to join the units of the first job that will count both nodes and their parts.
-func (t *sizedTable) noteSecondUnit(a *cmdutil.App) {
+// secondUnit returns the first job whose rows count parts of a node, and a size of its other runs on the whole node. The job is "" if there is none.
+func (t *sizedTable) secondUnit() (job string, _ model.Configuration) {
 	for _, job := range slices.Sorted(maps.Keys(t.stored)) {
-		hasParts, isInTable := map[string]bool{}, map[model.Configuration]bool{}
+		hasParts := map[string]bool{}
 		for shape := range t.derived[job] {
-			size := t.sizeOf(job, shape)
-			isInTable[size] = true
-			if part, isPart := catalog.ParsePart(size.MachineType); isPart {
-				hasParts[part.Node] = true
+			part, isPart := catalog.ParsePart(t.sizeOf(job, shape).MachineType)
+			hasParts[part.Node] = isPart
+		}
+		var onNodes []model.Configuration
+		for stored := range t.stored[job] {
+			if !stored.Allocation.IsKnown() && !stored.IsReplaced && hasParts[stored.Size.MachineType] {
+				onNodes = append(onNodes, stored.Size)
 			}
 		}
-		for stored := range t.stored[job] {
-			if !stored.Allocation.IsKnown() && hasParts[stored.Size.MachineType] && !isInTable[stored.Size] {
-				a.Note("the job %q also has runs that count whole nodes; if their table counts cores, ranks or GPUs, import it again, so that all runs have one unit", report.Clean(model.Clip(job)))
-				return
-			}
+		if len(onNodes) > 0 {
+			return job, slices.MinFunc(onNodes, compareSizes)
 		}
 	}
+	return "", model.Configuration{}
+}
+
+func compareSizes(a, b model.Configuration) int { return cmp.Compare(a.String(), b.String()) }
+
+// noteSecondUnit says if a job is left with two units once the table is stored.
+func (t *sizedTable) noteSecondUnit(a *cmdutil.App, hasJob func(string) bool) error {
+	if job, _ := t.secondUnit(); job == "" {
+		return nil
+	}
+	err := t.readStored(a, hasJob) // the table may have converted those runs
+	if job, size := t.secondUnit(); job != "" && err == nil {
+		a.Note("the job %q also has runs on whole nodes, such as %s, which are a separate curve; if they are from a table of cores, ranks or GPUs, import that again with --replace",
+			report.Clean(model.Clip(job)), report.Clean(size.String()))
+	}
+	return err
 }

@@ -144,7 +144,7 @@ func Find(rows, stored Runs, doubts []runtable.Doubt, reread []runtable.Reread, 
 		}
 	}
 	remapped := f.withResized(slices.Concat(f.markPaired(f.rereads.found), f.remapped()))
-	conflicts := slices.Concat(f.conflicts(), f.outcomeConflicts(), remapped, f.standings.settled)
+	conflicts := slices.Concat(f.conflicts(), f.editedFormers(), f.outcomeConflicts(), remapped, f.standings.settled)
 	return Comparison{Conflicts: conflicts, Undecided: f.undecided(), Demoted: f.standings.demoted}, nil
 }
 
@@ -211,6 +211,7 @@ func (f *finder) addStored(run model.Run) {
 		return
 	}
 	if !f.keys[keyHash] && !f.twins.inTable[f.resultOf(run)] {
+		f.addEditedFormer(run, k)
 		f.addStoredAtStart(run)
 		return
 	}
@@ -280,10 +281,14 @@ func (f *finder) conflicts() []Conflict {
 			rows = f.unpaired(g.knownRows)
 		}
 		if len(rows) > 0 && len(absent) > 0 {
-			out = append(out, Conflict{Evidence: g.key.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: 2*f.twins.known > len(f.rows)})
+			out = append(out, f.conflictOf(g.key, absent, rows))
 		}
 	}
 	return out
+}
+
+func (f *finder) conflictOf(k key, absent, rows []model.Run) Conflict {
+	return Conflict{Evidence: k.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: 2*f.twins.known > len(f.rows)}
 }
 
 func (f *finder) keyOf(r model.Run) key {
