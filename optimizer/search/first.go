@@ -115,7 +115,8 @@ func (s *state) limited(candidate int) bool { return !math.IsInf(s.limit[candida
 
 // applyPrediction replaces the forecast by a runtime model's, and each candidate's excess
 // by that according to it. A model knows of no memory cliff where it extrapolates. If its own choice is such a
-// candidate, the forecast's excess is kept, and so are the weights of the jobs behind it.
+// candidate, the forecast's excess is kept, and so are the weights of the jobs behind it. Machine types that the
+// model has measured rank before those that are unknown to it.
 func (s *state) applyPrediction(e *Evaluation, ranks *firstRanks) error {
 	p := s.problem
 	if len(p.Predicted) != len(p.Candidates) {
