@@ -126,6 +126,11 @@ func (l *Launcher) CanSelect(machineType string) bool {
 // CountsRanks reports whether the command takes its size as a number of ranks or threads.
 func (l *Launcher) CountsRanks() bool { return template(l.Words).has(ranksPlaceholder) }
 
+// TakesOnlyNodes reports whether a command of neither Spark nor Slurm gets a number of nodes without their type.
+func (l *Launcher) TakesOnlyNodes() bool {
+	return !l.Slurm && !l.Spark && template(l.Words).takesOnlyNodes()
+}
+
 // NamesTrial reports whether the command has {trial}, with which each trial writes output of its own.
 func (l *Launcher) NamesTrial() bool { return template(l.Words).has(trialPlaceholder) }
 

@@ -53,6 +53,8 @@ func (t template) hasNodes() bool { return t.has(nodesPlaceholder) || t.has(rank
 
 func (t template) hasType() bool { return t.has(typePlaceholder) }
 
+func (t template) takesOnlyNodes() bool { return t.has(nodesPlaceholder) && !t.hasType() }
+
 // hasPlaceholders reports whether a command line cannot be run without a configuration.
 func hasPlaceholders(argv []string) bool {
 	return template(argv).hasNodes() || template(argv).hasType()

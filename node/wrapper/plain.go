@@ -38,6 +38,7 @@ func newPlainCommand(words []string, site Site, getenv func(string) string) plai
 func (c plainCommand) describe(r *karasuv1.BeginRunRequest) (obstacle string) {
 	r.VaryMachineType = r.GetVaryMachineType() || c.hasType()
 	r.SizeUnconfirmed = !c.hasNodes() || r.GetVaryMachineType() && !c.hasType()
+	r.TakesOnlyNodes = c.takesOnlyNodes()
 	line := strings.Join(c.template, " ")
 	r.SizeIsCeiling = r.GetSizeIsCeiling() || ceiling.MatchString(line)
 	if typo := c.mistyped(); typo != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -40,6 +41,9 @@ func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) 
 	}
 	// spark-submit sets executors, so a number of machines is no baseline for it.
 	if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); !executors && r.GetFramework() == "spark" {
+		return nil, nil
+	}
+	if r.GetTakesOnlyNodes() && allocation.CountsDerivedParts(latest.Allocation, latest.Configuration.MachineType) {
 		return nil, nil
 	}
 	// The last row of a doubted benchmark may be the false one.

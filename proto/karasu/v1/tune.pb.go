@@ -282,9 +282,12 @@ type BeginRunRequest struct {
 	// This run alone gets the size that the job has without Karasu, even if the baseline is the result of its search.
 	OnOwnSize bool `protobuf:"varint,211,opt,name=on_own_size,json=onOwnSize,proto3" json:"on_own_size,omitempty"`
 	// The job of AWS Glue that the run starts. Its log cannot name the run, so this and its start identify it.
-	GlueJob       string `protobuf:"bytes,212,opt,name=glue_job,json=glueJob,proto3" json:"glue_job,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GlueJob string `protobuf:"bytes,212,opt,name=glue_job,json=glueJob,proto3" json:"glue_job,omitempty"`
+	// The command takes a number of nodes without their type. A size in cores or GPUs that Karasu has derived from
+	// imported runs is then no baseline, since the command may start that many machines.
+	TakesOnlyNodes bool `protobuf:"varint,213,opt,name=takes_only_nodes,json=takesOnlyNodes,proto3" json:"takes_only_nodes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BeginRunRequest) Reset() {
@@ -574,6 +577,13 @@ func (x *BeginRunRequest) GetGlueJob() string {
 		return x.GlueJob
 	}
 	return ""
+}
+
+func (x *BeginRunRequest) GetTakesOnlyNodes() bool {
+	if x != nil {
+		return x.TakesOnlyNodes
+	}
+	return false
 }
 
 // PossibleSizes are the only sizes of a machine type that a job's command can request.
@@ -2468,7 +2478,7 @@ var File_karasu_v1_tune_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\n" +
-	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\x8b\f\n" +
+	"\x14karasu/v1/tune.proto\x12\tkarasu.v1\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xb6\f\n" +
 	"\x0fBeginRunRequest\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x124\n" +
@@ -2512,7 +2522,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x13script_has_departed\x18\xa1\x01 \x01(\bR\x11scriptHasDeparted\x12$\n" +
 	"\rcannot_repeat\x18\xd2\x01 \x01(\bR\fcannotRepeat\x12\x1f\n" +
 	"\von_own_size\x18\xd3\x01 \x01(\bR\tonOwnSize\x12\x1a\n" +
-	"\bglue_job\x18\xd4\x01 \x01(\tR\aglueJobB\x0e\n" +
+	"\bglue_job\x18\xd4\x01 \x01(\tR\aglueJob\x12)\n" +
+	"\x10takes_only_nodes\x18\xd5\x01 \x01(\bR\x0etakesOnlyNodesB\x0e\n" +
 	"\f_tune_memoryB\x1c\n" +
 	"\x1a_slurm_without_placeholder\"\x83\x01\n" +
 	"\rPossibleSizes\x12!\n" +

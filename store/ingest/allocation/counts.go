@@ -94,7 +94,10 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if row.Allocation.MayBeCores && stored.Allocation.IsKnown() { // the stored size may be either reading
 		return row.Allocation.CPUs == stored.Allocation.CPUs
 	}
-	return countsAlike(row.Allocation, stored.Allocation) || describesAllocation(stored, row.Allocation, node)
+	// A stored size is outdated if the catalog has been corrected since, so the allocations must agree too.
+	own, other := withWholeNodes(row.Allocation, node), withWholeNodes(stored.Allocation, node)
+	hasOtherTotal := other.IsKnown() && (own.GPUs != other.GPUs || own.GPUs == 0 && own.CPUs != other.CPUs)
+	return countsAlike(row.Allocation, stored.Allocation) || !hasOtherTotal && describesAllocation(stored, row.Allocation, node)
 }
 
 func countsAlike(a, b model.Allocation) bool {

@@ -19,6 +19,8 @@ type Shape struct {
 	GPUModel string
 	// IsReplaced is true for a run without an allocation that another has replaced. It states no unit.
 	IsReplaced bool
+	// WasStarted is true for a run without an allocation that Karasu itself has started, and whose size it therefore knows.
+	WasStarted bool
 	// HasEarlierID is true for a run of a table whose ID does not follow from its present size.
 	HasEarlierID bool
 }
@@ -33,6 +35,7 @@ func ShapeOf(r *model.Run) Shape {
 		return s
 	}
 	a.MayBeCores, s.IsReplaced = r.Doubts.Has(model.DoubtPhysicalCores), r.Doubts.Has(model.DoubtReplaced)
+	s.WasStarted = r.Origin != "" || r.Trial && !r.Workload.IsPerUnit()
 	if s.Infrastructure == model.Unlabelled && s.Size.MachineType == anyGPU {
 		s.GPUModel = r.GPUModel
 	}
@@ -42,6 +45,12 @@ func ShapeOf(r *model.Run) Shape {
 // IsDerived reports whether the size of a run depends on its job's other runs.
 func IsDerived(r *model.Run) bool {
 	return r.Allocation.IsKnown() || hasSynonym(r.Workload.Infrastructure, r.Configuration.MachineType)
+}
+
+// CountsDerivedParts reports whether Karasu has chosen to count a run in cores or GPUs of a node. Nobody has then told it
+// that the job's command counts those too, and a later import may have changed the unit from nodes.
+func CountsDerivedParts(a model.Allocation, machineType string) bool {
+	return a.IsKnown() && a.Unit == "" && catalog.IsPart(machineType)
 }
 
 // Stating returns the shape of a search or a tuning that counts a job's sizes in a machine type.
@@ -149,7 +158,7 @@ type group struct {
 	runs       []Shape
 	// stated has the machine types in which something else counts the job's sizes.
 	stated []string
-	// searchCountsNodes is true if a search or a tuning does so on this node.
+	// searchCountsNodes is true if a search or a tuning does so on this node, or has done so.
 	searchCountsNodes bool
 	// avoidsNodes is true if the runs count parts even if they fill their nodes, unless a unit is stated.
 	avoidsNodes bool
@@ -161,7 +170,7 @@ func (g *group) add(s Shape) {
 		g.runs = append(g.runs, s)
 	case s.IsReplaced:
 	case strings.EqualFold(name, g.node.Name):
-		g.stated, g.searchCountsNodes = append(g.stated, g.node.Name), g.searchCountsNodes || s.Size.ScaleOut == 0
+		g.stated, g.searchCountsNodes = append(g.stated, g.node.Name), g.searchCountsNodes || s.Size.ScaleOut == 0 || s.WasStarted
 	default:
 		g.stated = append(g.stated, name)
 	}

@@ -201,8 +201,9 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	repeatsGuess := isSame && isGuessed && (wasLabelled || slices.Equal(stored.Doubts, row.Doubts))
 	confirmsGuess := isSame || countsGPUsOnSameNode(stored, row)
 	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
+	addsAllocation := repeatsGuess && row.Allocation.IsKnown() && !stored.Allocation.IsKnown()
 	switch {
-	case isSame && !wasGuessed && !isGuessed, addsGPUModel:
+	case isSame && !wasGuessed && !isGuessed, addsGPUModel, addsAllocation:
 		return false
 	case dropsLabels, repeatsGuess:
 		e.standing = append(e.standing, pair) // the row adds nothing

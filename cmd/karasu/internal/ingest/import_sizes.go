@@ -98,7 +98,7 @@ func (t *sizedTable) sizeOf(job string, shape allocation.Shape) model.Configurat
 	size := cmp.Or(t.sizes[job][shape], shape.Size)
 	var same []model.Configuration
 	for stored := range t.stored[job] {
-		if allocation.SameSize(shape, stored, t.machines) {
+		if mayBeItsRun := !stored.WasStarted || !shape.Allocation.IsKnown(); mayBeItsRun && allocation.SameSize(shape, stored, t.machines) {
 			same = append(same, stored.Size)
 		}
 	}
@@ -148,7 +148,7 @@ func (t *sizedTable) rows() conflict.Runs {
 	}
 }
 
-// secondUnit returns the first job whose rows count parts of a node, and a size of its other runs on the whole node. The job is "" if there is none.
+// secondUnit returns the first job whose rows count parts of a node, and a size of its other imported runs on the whole node. The job is "" if there is none.
 func (t *sizedTable) secondUnit() (job string, _ model.Configuration) {
 	for _, job := range slices.Sorted(maps.Keys(t.stored)) {
 		hasParts := map[string]bool{}
@@ -158,7 +158,7 @@ func (t *sizedTable) secondUnit() (job string, _ model.Configuration) {
 		}
 		var onNodes []model.Configuration
 		for stored := range t.stored[job] {
-			if !stored.Allocation.IsKnown() && !stored.IsReplaced && hasParts[stored.Size.MachineType] {
+			if mayAdopt := !stored.Allocation.IsKnown() && !stored.IsReplaced && !stored.WasStarted; mayAdopt && hasParts[stored.Size.MachineType] {
 				onNodes = append(onNodes, stored.Size)
 			}
 		}

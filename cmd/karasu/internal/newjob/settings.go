@@ -11,6 +11,8 @@ import (
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // LatestRun returns the latest run of a job's current workload, or nil if the job is new.
@@ -20,6 +22,24 @@ func LatestRun(a *cmdutil.App, job string) (*karasuv1.Run, error) {
 		return nil, err
 	}
 	return res.GetRuns()[0], nil
+}
+
+// CountsDerivedParts is [allocation.CountsDerivedParts] for a run that may be nil.
+func CountsDerivedParts(run *karasuv1.Run) bool {
+	return allocation.CountsDerivedParts(wire.ToAllocation(run.GetAllocation()), run.GetConfiguration().GetMachineType())
+}
+
+// InWholeNodes returns the nodes that hold a run's parts, or its own size if the catalog lacks them.
+func InWholeNodes(a *cmdutil.App, run *karasuv1.Run) *karasuv1.Configuration {
+	size, machines := run.GetConfiguration(), localCatalog(a)
+	if machines == nil {
+		return size
+	}
+	part, err := machines.Lookup(run.GetWorkload().GetInfrastructure(), size.GetMachineType())
+	if err != nil || part.PerNode == 0 {
+		return size
+	}
+	return &karasuv1.Configuration{MachineType: catalog.NodeOf(part.Name), ScaleOut: uint32((int(size.GetScaleOut()) + part.PerNode - 1) / part.PerNode)}
 }
 
 // Complete fills in what the settings of a command's job omit: the labels of a new job, and the
@@ -62,6 +82,10 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	ownType := launcher.Own.MachineType
 	switch {
 	case launcher.SetsMachineType:
+	case launcher.TakesOnlyNodes() && CountsDerivedParts(latest):
+		part := latest.GetConfiguration().GetMachineType()
+		return cmdutil.Usagef("the job's imported runs count parts of a node, and {nodes} would too; add --machine-types %s if it counts machines, or --machine-types %s if it counts those parts",
+			report.Clean(catalog.NodeOf(part)), report.Clean(part))
 	case latest != nil:
 		ownType = latest.GetConfiguration().GetMachineType()
 	default:

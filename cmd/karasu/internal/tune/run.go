@@ -118,7 +118,8 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 		return cmdutil.Usagef("%w", err)
 	}
 	example, description := "8xm5.xlarge", "8 nodes of m5.xlarge"
-	if (&wrapper.Launcher{Words: job.Command}).CountsRanks() && job.Request.GetInfrastructure() == "" {
+	launcher := &wrapper.Launcher{Words: job.Command}
+	if launcher.CountsRanks() && job.Request.GetInfrastructure() == "" {
 		example, description = "4xrank", "4 ranks"
 	}
 	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
@@ -133,6 +134,11 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 			description = example
 			if isDated := latest.GetStartUnixMillis() > 0; isDated {
 				description += ", as in the job's latest run"
+			}
+			if launcher.TakesOnlyNodes() && newjob.CountsDerivedParts(latest) {
+				a.Note("the job's imported runs count parts of a node; if {nodes} does too, give a baseline such as %s", example)
+				example = report.Configuration(newjob.InWholeNodes(a, latest))
+				description = example
 			}
 		}
 	}
