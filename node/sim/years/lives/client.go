@@ -123,6 +123,7 @@ func (l *Life) indexOf(c *karasuv1.Configuration) (int, error) {
 }
 
 // search makes the trials of a life that starts from a search, on the day before its first run.
+// A search in doubt has no result, so its job keeps the user's size.
 func (r *Record) search(ctx context.Context, d Daemon) (hasResult bool, err error) {
 	if !r.Searched {
 		return false, nil
@@ -143,6 +144,10 @@ func (r *Record) search(ctx context.Context, d Daemon) (hasResult bool, err erro
 		state, err = r.tryNext(ctx, d, state.GetNext().GetPrediction().GetConfiguration(), r.Days[len(r.Days)-1-trial].Luck)
 	}
 	if err != nil || state.GetIncumbent() == nil {
+		return false, err
+	}
+	handover, err := d.BeginRun(ctx, connect.NewRequest(&karasuv1.BeginRunRequest{Job: years.JobName, DryRun: true}))
+	if err != nil || handover.Msg.GetConfiguration() == nil {
 		return false, err
 	}
 	r.Baseline, err = r.indexOf(state.GetIncumbent().GetConfiguration())

@@ -107,3 +107,11 @@ func TestALateJobFindsATimelySize(t *testing.T) {
 		})
 	}
 }
+
+func TestALifeKeepsItsOwnSizeAfterASearchInDoubt(t *testing.T) {
+	flat := lives.Formula(1, 8, 5, 2000, func(int, float64) float64 { return 1000 })
+	flat.Searched = true
+	if r := mustTune(t, flat); r.Baseline != flat.Own || r.Choices[0].Size != flat.Own {
+		t.Errorf("the job leaves its size:\n%s", traceLife(r))
+	}
+}
