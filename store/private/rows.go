@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"maps"
 	"slices"
@@ -40,19 +41,25 @@ func (d *DB) runsToMatch(ctx context.Context, job string, rows []model.Run, inte
 			return d.runsAround(ctx, job, rows, nil)
 		}
 	}
-	isRead := map[string]bool{}
+	ids := map[string]bool{}
 	for _, row := range rows {
 		row.Configuration = cmp.Or(sizes[allocation.ShapeOf(&row)], row.Configuration)
-		id := row.ID()
-		run, err := d.GetRun(ctx, id)
-		if err != nil && !errors.Is(err, ErrNoRun) {
-			return nil, err
-		}
-		if err == nil && !isRead[id] {
-			isRead[id], runs = true, append(runs, run)
-		}
+		ids[row.ID()] = true
 	}
-	return runs, nil
+	err = d.kv.View(func(t *kv.Txn) error {
+		for _, id := range slices.Sorted(maps.Keys(ids)) {
+			raw, _ := hex.DecodeString(id) // an ID has only hex digits
+			run, err := storedRun(t, raw)
+			if err != nil {
+				return err
+			}
+			if run != nil {
+				runs = append(runs, *run)
+			}
+		}
+		return nil
+	})
+	return runs, err
 }
 
 // storedRunsOf returns the stored run of each row of a table that has one, by the row's position. The caller must hold the sizer.
