@@ -12,7 +12,7 @@ import (
 
 // BenchmarkBetweenRuns plans ten runs of each global-batch job, after a first run on all nodes.
 // Time and GPU hours are geometric means over jobs, relative to staying on all nodes. The deadline
-// is a multiple of that runtime.
+// is a multiple of that runtime. Each job states that one node holds its batch, since it would otherwise stay on all.
 func BenchmarkBetweenRuns(b *testing.B) {
 	table, err := readSteps(measured)
 	if err != nil {
@@ -50,7 +50,7 @@ func planRuns(b *testing.B, c curve, slack float64, noise *rand.Rand) []elastic.
 	nodes := len(c.seconds)
 	job := elastic.Job{
 		ID: "a", Topic: model.Topic{Infrastructure: "aws", Framework: "pytorch", Algorithm: c.network}, Mode: elastic.AllReduce,
-		GlobalBatch: sharedBatch * c.gpus, TotalSteps: 1e5, FixedSize: true,
+		GlobalBatch: sharedBatch * c.gpus, TotalSteps: 1e5, FixedSize: true, MaxDeviceBatch: sharedBatch,
 		Bounds:  elastic.Bounds{MaxWorkers: nodes, DeadlineSeconds: slack * 1e5 * c.seconds[nodes-1]},
 		Current: elastic.Plan{Workers: elastic.Group{Pod: elastic.Resources{GPU: c.gpus}}},
 	}
