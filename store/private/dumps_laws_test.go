@@ -71,22 +71,24 @@ func generateHistory(seed int) history {
 	return h
 }
 
-// dumps divides the rows at random, with some overlap.
-func (h history) dumps() (dumps []string) {
-	parts := make([][]dumpRow, 2+h.IntN(3))
-	for _, at := range h.Perm(len(h.rows)) {
-		for range 1 + h.IntN(2) {
-			part := h.IntN(len(parts))
-			parts[part] = append(parts[part], h.rows[at])
+// divide parts some rows at random, with some overlap, and returns the text of each part.
+func divide[Row any](random *rand.Rand, rows []Row, text func(...Row) string) (texts []string) {
+	parts := make([][]Row, 2+random.IntN(3))
+	for _, at := range random.Perm(len(rows)) {
+		for range 1 + random.IntN(2) {
+			part := random.IntN(len(parts))
+			parts[part] = append(parts[part], rows[at])
 		}
 	}
-	for _, rows := range parts {
-		if len(rows) > 0 {
-			dumps = append(dumps, dumpOf(rows...))
+	for _, part := range parts {
+		if len(part) > 0 {
+			texts = append(texts, text(part...))
 		}
 	}
-	return dumps
+	return texts
 }
+
+func (h history) dumps() []string { return divide(h.Rand, h.rows, dumpOf) }
 
 // checkLaw compares one import of a whole dump with what another way leaves in an empty store.
 func checkLaw(t *testing.T, seeds int, otherWay func(l, whole *lab, h history, o runtable.Options)) {

@@ -71,21 +71,8 @@ func (c countedTable) options() runtable.Options {
 	return o
 }
 
-// parts divides the rows at random, with some overlap.
-func (c countedTable) parts() (tables []string) {
-	parts := make([][]string, 2+c.IntN(3))
-	for _, at := range c.Perm(len(c.rows)) {
-		for range 1 + c.IntN(2) {
-			part := c.IntN(len(parts))
-			parts[part] = append(parts[part], c.rows[at])
-		}
-	}
-	for _, rows := range parts {
-		if len(rows) > 0 {
-			tables = append(tables, c.text(rows))
-		}
-	}
-	return tables
+func (c countedTable) parts() []string {
+	return divide(c.Rand, c.rows, func(rows ...string) string { return c.text(rows) })
 }
 
 // checkTableLaw compares one import of a whole table with what another way leaves in an empty store.
