@@ -21,3 +21,16 @@ func ExampleService() {
 	}
 	fmt.Println(status.Msg.GetRuns(), "stored runs")
 }
+
+func ExampleService_recommend() {
+	conn := client.Unix("/var/lib/karasu/karasu.sock", client.Options{})
+	daemon := client.Service(conn, karasuv1connect.NewKarasuServiceClient)
+	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: "orders"}}
+	answer, err := daemon.Recommend(context.Background(), connect.NewRequest(&karasuv1.RecommendRequest{Settings: settings}))
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, p := range answer.Msg.GetPredictions() { // the best comes first
+		fmt.Println(p.GetConfiguration().GetScaleOut(), p.GetConfiguration().GetMachineType(), p.GetRuntimeSeconds())
+	}
+}
