@@ -121,3 +121,20 @@ func TestAReportTokenImportsARetractedJob(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportTokenImportsTwoTablesOfCoresForOneJob(t *testing.T) {
+	t.Parallel()
+	o, dir := newLocalHome(t, "acme", "[api]\ntcp = '127.0.0.1:0'\n"), t.TempDir()
+	o.start()
+	token := writeFile(t, dir, "token", o.line("token create jobs --scope report"))
+	large := writeFile(t, dir, "large.csv", "cores,runtime_s\n16,1000\n32,540\n64,300\n")
+	small := writeFile(t, dir, "small.csv", "cores,runtime_s\n4,3800\n8,1950\n")
+	_, errs, code := o.run("import", "csv", large, small, "--job", "md", "--infrastructure", "aws-ec2", "--machine-type", "c5.4xlarge",
+		"--api", "http://"+o.listener("serving the API"), "--token-file", token)
+	if code != 0 {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	if runs := o.line("runs list"); strings.Count(runs, "xc5.4xlarge-1cpu") != 5 {
+		t.Errorf("want five runs in cores:\n%s", runs)
+	}
+}

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -18,7 +16,7 @@ type labelsByJob map[string]newjob.Labels
 // labelsForStoredJobs omits a job whose rows disagree on their labels.
 func (c importTable) labelsForStoredJobs(staged *sizedTable) (labelsByJob, error) {
 	isUnlabelled, err := c.storedJobs()
-	if connect.CodeOf(err) == connect.CodePermissionDenied {
+	if lacksScope(err) {
 		return nil, nil // the user has been told that this token cannot read runs
 	}
 	if err != nil || !slices.Contains(slices.Collect(maps.Values(isUnlabelled)), true) {

@@ -119,7 +119,7 @@ func (all exportedJobs) send(a *cmdutil.App) error {
 func (j *exportedJob) send(a *cmdutil.App, daemon karasuv1connect.JobServiceClient, name string) error {
 	state := func(exported *karasuv1.ExportedJob) (isRefused bool, err error) {
 		_, err = daemon.UpdateJob(a.Ctx, connect.NewRequest(&karasuv1.UpdateJobRequest{Job: name, Exported: exported}))
-		return mayNotChangeJobs(err) || connect.CodeOf(err) == connect.CodeInvalidArgument, err
+		return lacksScope(err) || connect.CodeOf(err) == connect.CodeInvalidArgument, err
 	}
 	if j.isRetracted {
 		switch isRefused, err := state(&karasuv1.ExportedJob{Retracted: true}); {

@@ -106,7 +106,7 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	if err == nil && !c.Replace {
 		compared.Conflicts, err = withoutMovedRows(a, compared.Conflicts)
 	}
-	mayNotRead := connect.CodeOf(err) == connect.CodePermissionDenied
+	mayNotRead := lacksScope(err)
 	switch {
 	case a.Ctx.Err() != nil:
 		return errInterrupted

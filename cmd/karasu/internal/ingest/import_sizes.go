@@ -57,7 +57,8 @@ func (t *sizedTable) add(row model.Run) {
 	}
 }
 
-// readStored makes the sizes those of the daemon's home, instead of an empty one.
+// readStored makes the sizes those of the daemon's home, instead of an empty one. A token that cannot read runs still
+// imports them, because the daemon derives the stored sizes.
 func (t *sizedTable) readStored(a *cmdutil.App, hasJob func(string) bool) error {
 	jobs := comparedJobs{names: map[string]bool{}}
 	for job := range t.derived {
@@ -74,6 +75,9 @@ func (t *sizedTable) readStored(a *cmdutil.App, hasJob func(string) bool) error 
 	}
 	clear(t.stored)
 	for run, err := range jobs.storedRuns(a.Ctx, daemon) {
+		if lacksScope(err) {
+			break
+		}
 		if err != nil {
 			return err
 		}

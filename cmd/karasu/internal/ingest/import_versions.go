@@ -45,8 +45,8 @@ func (c importTable) benchmarksOfStoredJobs(staged *sizedTable) (benchmarks, err
 	return found, nil
 }
 
-// mayNotChangeJobs reports whether the token's scope has denied a request.
-func mayNotChangeJobs(err error) bool { return connect.CodeOf(err) == connect.CodePermissionDenied }
+// lacksScope reports whether the token's scope has denied a request.
+func lacksScope(err error) bool { return connect.CodeOf(err) == connect.CodePermissionDenied }
 
 // announce returns a request for each job's review, and whether an interrupted import has left one undone. It must be
 // called before the rows are stored.
@@ -63,7 +63,7 @@ func (b benchmarks) announce(a *cmdutil.App, order lineOrder, replaces bool) (re
 		switch res, err := daemon.ReviewTable(a.Ctx, connect.NewRequest(request)); {
 		case err == nil:
 			request.KnownRows, resumes = res.Msg.GetKnownRows(), resumes || res.Msg.GetResumes()
-		case !mayNotChangeJobs(err):
+		case !lacksScope(err):
 			return nil, false, err
 		}
 		request.Announce, requests = false, append(requests, request)
@@ -80,7 +80,7 @@ func (r *importResult) review(a *cmdutil.App, requests []*karasuv1.ReviewTableRe
 	for _, request := range requests {
 		job := request.GetJob()
 		res, err := daemon.ReviewTable(a.Ctx, connect.NewRequest(request))
-		if mayNotChangeJobs(err) {
+		if lacksScope(err) {
 			return nil
 		}
 		if err != nil {
@@ -130,7 +130,7 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replace
 		}
 		request := &karasuv1.UpdateJobRequest{Job: job, Workload: former, Labels: &karasuv1.JobLabels{Framework: wanted.Framework, Algorithm: wanted.Algorithm}}
 		switch _, err := changes.UpdateJob(a.Ctx, connect.NewRequest(request)); {
-		case mayNotChangeJobs(err):
+		case lacksScope(err):
 			return nil
 		case err != nil:
 			return err
