@@ -120,8 +120,8 @@ func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation
 	}
 	for i := range rows {
 		rows[i].Allocation.RunID = ""
-		if job := rows[i].Workload.Job; allocation.IsDerived(&rows[i]) || d.jobs.get(job).GetAllocated() {
-			plan.of(job)
+		if d.needsSizing(&rows[i]) {
+			plan.of(rows[i].Workload.Job)
 		}
 	}
 	isListed := map[string]bool{}
@@ -261,10 +261,17 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	}
 
 	// The first runs that get an allocation may end a doubt that the user has never answered.
-	if mayRedrawCurve := j.changesUnit || adoptsDump && shapes.someLackAllocation(); adopts && !hadAllocations && mayRedrawCurve {
+	getsFirstAllocations := adopts && !hadAllocations
+	adoptsDumpInPart := adoptsDump && shapes.someLackAllocation()
+	if mayRedrawCurve := j.changesUnit || adoptsDumpInPart; getsFirstAllocations && mayRedrawCurve {
 		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
 	}
 	return err
+}
+
+// needsSizing reports whether a row's size is derived, or its job has runs whose sizes are.
+func (d *DB) needsSizing(row *model.Run) bool {
+	return allocation.IsDerived(row) || d.jobs.get(row.Workload.Job).GetAllocated()
 }
 
 // giveSizes gives some runs the sizes that they would have beside a job's shapes.

@@ -35,9 +35,10 @@ func (d *DB) runsToMatch(ctx context.Context, job string, rows []model.Run, inte
 	if err != nil {
 		return nil, err
 	}
+	mixesAllocations := all.someHaveAllocation() && all.someLackAllocation()
 	for shape := range stored {
 		hasOtherID := shape.Allocation.FromDump || shape.HasEarlierID || cmp.Or(sizes[shape], shape.Size) != shape.Size
-		if hasOtherID || all.someHaveAllocation() && all.someLackAllocation() {
+		if hasOtherID || mixesAllocations {
 			return d.runsAround(ctx, job, rows, nil)
 		}
 	}
@@ -131,7 +132,7 @@ func (d *DB) placeRows(ctx context.Context, replacements []Replacement) error {
 		}
 		for i := range r.Runs {
 			row := &r.Runs[i]
-			if isDerived := allocation.IsDerived(row) || d.jobs.get(row.Workload.Job).GetAllocated(); isDerived && r.Loan == NoLoan && !row.Allocation.FromDump {
+			if isOwnTableRow := r.Loan == NoLoan && !row.Allocation.FromDump; isOwnTableRow && d.needsSizing(row) {
 				rows, places = append(rows, *row), append(places, row)
 			}
 		}

@@ -80,7 +80,9 @@ func JudgeKill(killed Step, job Span, completed []Span) Kill {
 	endedWithJob := knowsEnds && job.End.Sub(killed.End) <= endSlack
 	outlastedJob := knowsEnds && killed.End.After(job.End) || !knowsEnds && killed.Seconds > job.Seconds
 	shutDown := killed.Signal == sigterm || killed.Signal == 0 // it may catch SIGTERM and exit cleanly
-	wasServer := strings.HasPrefix(killed.State, "CANCELLED by") || killed.WasCancelled() && outlastedJob || shutDown && endedWithJob
+	cancelledByScript := strings.HasPrefix(killed.State, "CANCELLED by")
+	stoppedByJobEnd := killed.WasCancelled() && outlastedJob || shutDown && endedWithJob
+	wasServer := cancelledByScript || stoppedByJobEnd
 
 	programCompleted := slices.ContainsFunc(completed, func(step Span) bool { return step.IsMostOf(job) })
 	wasStopped := slices.Contains(stopSignals, killed.Signal) || shutDown || killed.Signal == UnknownSignal

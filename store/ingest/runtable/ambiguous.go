@@ -5,7 +5,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/internal/guess"
-	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
 // reviewNames puts the time and the size that names chose to the checks of a guess. Where a bare table
@@ -60,8 +59,7 @@ func (t *Table) ask(doubt model.Doubt, question string) {
 func HasOpenQuestion(r model.Run) bool {
 	lacksTypeOfGPU := r.Doubts.Has(model.DoubtMixedGPUs, model.DoubtOtherGPU)
 	hasUnclearGPUs := r.Doubts.Has(model.DoubtMovedToOtherGPU, model.DoubtMergedGPUs, model.DoubtUncountedGPUs, model.DoubtGPUsPerNode)
-	unused := r.Doubts.Find(model.DoubtUnequalWork).Subject
-	hasUnusedGPUs := heading.CountOf(unused) == heading.GPUs || heading.PerNodeOf(unused) == heading.GPUs
+	hasUnusedGPUs := countsGPUs(r.Doubts.Find(model.DoubtUnequalWork).Subject)
 	return HasAmbiguousCount(r) || lacksTypeOfGPU || hasUnclearGPUs || hasUnusedGPUs || questionOf(r).Exists()
 }
 

@@ -35,8 +35,9 @@ type gpuCountColumn struct {
 // gpusOnNodes is false unless both the row and its machine type have a known number of GPUs.
 func (p *plan) gpusOnNodes(record []string) (_ gpusOnNodes, isKnown bool) {
 	if c := p.gpus; c != nil && c.mayCountParts && p.counted == nil {
-		if reading, _ := p.readingOf(record); reading.isUnclear || p.countedGPUs(record).count > 0 {
-			return p.gpusInReading(record, p.countedGPUs(record).count, reading, c.nodeSize)
+		count := p.countedGPUs(record).count
+		if reading, _ := p.readingOf(record); reading.isUnclear || count > 0 {
+			return p.gpusInReading(record, count, reading, c.nodeSize)
 		}
 	}
 	if c := p.gpuCounts; c != nil && !c.isIgnored {
@@ -71,13 +72,15 @@ func (p *plan) gpusInReading(record []string, count int, reading cellReading, no
 	if isTotal := reading.areTotals || g.count > int(g.node.GPUs); !isTotal {
 		g.count *= g.nodes
 	}
-	return g, g.nodes > 0 && g.count > 0 && g.count <= model.MaxScaleOut && g.node.GPUs > 0 && !catalog.IsPart(machineType)
+	hasValidCounts := g.nodes > 0 && g.count > 0 && g.count <= model.MaxScaleOut
+	isWholeGPUNode := g.node.GPUs > 0 && !catalog.IsPart(machineType)
+	return g, hasValidCounts && isWholeGPUNode
 }
 
 // gpusWithDivisor is [plan.gpusOnNodes] for a row that counts GPUs, with their stated number on each node.
 func (p *plan) gpusWithDivisor(record []string, r model.Run) (g gpusOnNodes, isKnown bool) {
 	c := p.counted
-	if c == nil || c.unit != heading.GPUs || c.countsHardware() || !c.countsPartsOf(r) {
+	if c.unit != heading.GPUs || c.countsHardware() || !c.countsPartsOf(r) {
 		return g, false
 	}
 	g.node = c.sizeOf(r)
@@ -93,7 +96,7 @@ func (g gpusOnNodes) fillsNodes() bool { return g.count == g.nodes*int(g.node.GP
 
 // onRun gives a run on the whole node these GPUs, each with an equal share of the CPUs. It omits nodes that cannot hold them.
 func (g gpusOnNodes) onRun(r model.Run) model.Run {
-	part := catalog.Part{Node: r.Configuration.MachineType, CPUs: max(int(g.node.Cores/g.node.GPUs), 1), GPUs: 1}
+	part := g.node.part(r.Configuration.MachineType, g.node.GPUs)
 	r.Configuration = model.Configuration{MachineType: part.MachineType(), ScaleOut: g.count}
 	r.Allocation = model.Allocation{Nodes: g.nodes, GPUs: g.count, ListsGPUs: true}
 	if g.count > g.nodes*int(g.node.GPUs) {
@@ -102,15 +105,21 @@ func (g gpusOnNodes) onRun(r model.Run) model.Run {
 	return r
 }
 
+// countsGPUs reports whether a column's name is that of a number of GPUs, in total or on each node.
+func countsGPUs(name string) bool {
+	return heading.CountOf(name) == heading.GPUs || heading.PerNodeOf(name) == heading.GPUs
+}
+
 // useGPUCounts adopts an unused column of GPUs beside the nodes. Like the counts in a model's cells, its own may be those
 // of each node or of all. If it leaves out some run's GPUs, it also stays among the columns that are checked for equal work.
 func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 	at := slices.IndexFunc(p.names, func(name string) bool {
-		countsGPUs := heading.CountOf(name) == heading.GPUs || heading.PerNodeOf(name) == heading.GPUs
-		return countsGPUs && (slices.Contains(p.ignored, name) || t.isDismissed(name))
+		return countsGPUs(name) && (slices.Contains(p.ignored, name) || t.isDismissed(name))
 	})
 	sizeCountsNodes := p.counted == nil && p.dump == nil && t.opts.Reading.countsNodes()
-	if at == absent || p.gpuCounts != nil || !sizeCountsNodes || t.opts.NodeSize == nil || p.isOnStandIns() {
+	hasNewColumn := at != absent && p.gpuCounts == nil
+	lacksNodeSizes := t.opts.NodeSize == nil
+	if !hasNewColumn || !sizeCountsNodes || lacksNodeSizes || p.isOnStandIns() {
 		return
 	}
 	name, byJob, readsAllRows := p.names[at], map[string][]cellRow{}, true
@@ -123,7 +132,8 @@ func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 		if job := p.jobWithoutSeries(record); isCounted {
 			byJob[job] = append(byJob[job], cellRow{lower(machineType), count, nodes, nodeGPUs})
 		}
-		readsAllRows = readsAllRows && (isCounted || count == 0 && nodeGPUs == 0)
+		hasNoGPUs := count == 0 && nodeGPUs == 0
+		readsAllRows = readsAllRows && (isCounted || hasNoGPUs)
 	}
 	if len(byJob) == 0 {
 		return

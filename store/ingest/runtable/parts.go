@@ -43,7 +43,7 @@ func (p *plan) readSize(record []string, r *model.Run) (err error) {
 		r.Configuration.ScaleOut, err = p.nodes(record, *r)
 		return err
 	}
-	part := catalog.Part{Node: r.Configuration.MachineType, CPUs: max(int(node.Cores/perNode), 1), GPUs: int(node.GPUs / perNode)}
+	part := node.part(r.Configuration.MachineType, perNode)
 	nodes := 0
 	if filled := float64(count) / perNode; filled == math.Trunc(filled) && !c.besideNodes {
 		nodes = int(filled)
@@ -139,4 +139,9 @@ func (c *countColumn) notes() []string {
 	return []string{c.note(), fmt.Sprintf("in job %q, %q fills half nodes of vCPUs, so it may count physical cores on whole nodes; "+
 		"if it does, import the table again with --replace --per-node %g, and keep --per-node for later tables; if not, give --per-node %g instead",
 		model.Clip(job), c.name, half, allocation.ThreadsPerCore*half)}
+}
+
+// part returns one of perNode equal shares of a node. It has at least one CPU.
+func (n NodeSize) part(machineType string, perNode float64) catalog.Part {
+	return catalog.Part{Node: machineType, CPUs: max(int(n.Cores/perNode), 1), GPUs: int(n.GPUs / perNode)}
 }

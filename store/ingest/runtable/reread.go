@@ -8,7 +8,7 @@ import (
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
-// Reread is a row that an earlier release or other flags stored with another runtime or size, and so under another ID.
+// Reread is a row that another reading of its table stores with another runtime or size, and so under another ID.
 type Reread struct{ Run, Former model.Run }
 
 // reportReread passes on the former reading of a valid row, with each outcome that it may have had.
@@ -20,7 +20,9 @@ func (t *Table) reportReread(p *plan, record []string, r model.Run) {
 		t.opts.OnReread(Reread{r, former})
 	}
 	former, wasValid := p.formerReading(record, r)
-	if !wasValid || former.RuntimeSeconds == r.RuntimeSeconds && former.Configuration == r.Configuration && former.Allocation == r.Allocation {
+	hasSameSize := former.Configuration == r.Configuration && former.Allocation == r.Allocation
+	isUnchanged := hasSameSize && former.RuntimeSeconds == r.RuntimeSeconds
+	if !wasValid || isUnchanged {
 		return
 	}
 	t.opts.OnReread(Reread{r, former})
@@ -58,7 +60,7 @@ func (p *plan) formerGPUReadings(record []string, r model.Run) (formers []model.
 	}
 	if p.counted != nil {
 		perNode, _ := p.divisor(record, g.node) // the row is valid
-		on(catalog.Part{Node: node, CPUs: max(int(g.node.Cores/perNode), 1), GPUs: int(g.node.GPUs / perNode)}.MachineType(), g.count)
+		on(g.node.part(node, perNode).MachineType(), g.count)
 	}
 	return formers
 }
