@@ -16,12 +16,14 @@ import (
 const (
 	// BackupFile is the automatic backup in a home's data folder. Each migration replaces that of the one before.
 	BackupFile = "before-migration.tar.gz"
+	// earlierBackupFile is the one that release 0.16.0 made, if the home still has it.
+	earlierBackupFile = "before-migration-to-0.16.0.tar.gz"
 	// draftDir has a backup until it is complete, so that the next start can delete what a killed one has left.
 	draftDir = ".unfinished-backup"
 )
 
 // backupFormats has, for each earlier format of the store, that of the backups which its releases read.
-var backupFormats = map[int]int{1: 1, 2: 1}
+var backupFormats = map[int]int{1: 1, 2: 1, 3: 2}
 
 // BackupRequest says what [Options.Backup] writes.
 type BackupRequest struct {
@@ -40,11 +42,30 @@ func (m *Migrator) backUpOlderFormat(ctx context.Context, o private.Options) err
 	if format == 0 {
 		return nil
 	}
+	if err := m.keepBackupWithDeletedRecords(format); err != nil {
+		return err
+	}
 	return m.backUpBeforeMigration(ctx, BackupRequest{
 		Private:              func(ctx context.Context, w io.Writer) error { return private.BackupDir(ctx, dir, o, w) },
 		Format:               backupFormats[format],
 		OmitsConfiguredFiles: format == 1, // release 0.1.0 would reject them
 	})
+}
+
+// keepBackupWithDeletedRecords renames the backup of release 0.16.0, whose migration deleted records that may exist nowhere else.
+func (m *Migrator) keepBackupWithDeletedRecords(storeFormat int) error {
+	const formatOfThatRelease = 3
+	home := m.options.Home
+	kept := filepath.Join(home.DataDir, earlierBackupFile)
+	_, neighboursErr := os.Stat(home.FormerNeighboursFile())
+	_, keptErr := os.Stat(kept)
+	if hadNeighbours, isKept := neighboursErr == nil, keptErr == nil; storeFormat != formatOfThatRelease || !hadNeighbours || isKept {
+		return nil
+	}
+	if err := os.Rename(filepath.Join(home.DataDir, BackupFile), kept); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 func (m *Migrator) backUpBeforeMigration(ctx context.Context, r BackupRequest) error {

@@ -21,6 +21,7 @@ type step struct {
 }
 
 // steps run in this order. A store counts those that it has passed, so append a new one, and never move or remove one.
+// No step deletes a run or a record: what should no longer count is marked, so that its owner can undo that.
 // The first new step after a release must also raise the formats of the private store and of backups, and extend
 // [backupFormats]. That release then refuses the home before it opens it.
 var steps = []step{
@@ -41,6 +42,7 @@ var steps = []step{
 	{name: "approvals", needsServices: true, run: (*Migrator).noteApprovedRuns},
 	{name: "neighbours", run: (*Migrator).partFromNeighbours},
 	{name: "API settings", run: (*Migrator).keepPlainHTTP},
+	{name: "allocations", run: (*Migrator).restoreAllocations},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.
@@ -91,4 +93,9 @@ func (m *Migrator) convertLedgers(ctx context.Context) error {
 // noteApprovedRuns lets the approvals of release 0.7.0 end when their runs are replaced.
 func (m *Migrator) noteApprovedRuns(ctx context.Context) error {
 	return m.services.Sharing.MigrateApprovals(ctx, m.progress.within(ctx))
+}
+
+// restoreAllocations gives the unlabelled GPU runs of release 0.15.0 the CPUs or the nodes that it stored beside them.
+func (m *Migrator) restoreAllocations(ctx context.Context) error {
+	return m.DB.MigrateSizesWithoutGPUs(ctx, m.progress.within(ctx))
 }

@@ -190,7 +190,7 @@ func TestHostileFiles(t *testing.T) {
 		"no gzip":          {[]byte("hello, this is no gzip file"), "is not a gzip file"},
 		"nothing in it":    {pack(t, nil), "it is truncated"},
 		"no manifest":      {pack(t, []entry{private}), `its first entry is "private/00000"`},
-		"later format":     {pack(t, []entry{{name: "karasu-backup.json", data: `{"format": 3}`}, private}), "its format version is 3"},
+		"later format":     {pack(t, []entry{{name: "karasu-backup.json", data: `{"format": 4}`}, private}), "its format version is 4"},
 		"no JSON":          {pack(t, []entry{{name: "karasu-backup.json", data: `{`}, private}), "karasu-backup.json"},
 		"folders up":       {pack(t, []entry{manifest, {name: "config/../../.ssh/authorized_keys"}, private}), "invalid file name"},
 		"absolute":         {pack(t, []entry{manifest, {name: "/etc/passwd"}, private}), "database is missing"},

@@ -28,7 +28,7 @@ import (
 
 // Format is the version of the format that is written, and the highest that is read. It rises with the format of
 // the private database, so that an earlier release refuses a backup with a clear reason.
-const Format = 2
+const Format = 3
 
 // Bounds of what is read. Databases are parts of at most partSize.
 const (

@@ -189,7 +189,13 @@ func mayHaveSameSize(a, b *model.Run) bool {
 
 // contradicts reports whether two allocations differ in something that both state.
 func contradicts(a, b model.Allocation) bool {
-	return differ(a.Nodes, b.Nodes) || differ(a.CPUs, b.CPUs) || differ(a.GPUType, b.GPUType) || a.ListsGPUs && b.ListsGPUs && a.GPUs != b.GPUs
+	return differ(a.Nodes, b.Nodes) || differ(a.CPUs, b.CPUs) || hasOtherGPUs(a, b)
+}
+
+// hasOtherGPUs takes two spellings of one model, such as tesla_v100 and v100, for the same.
+func hasOtherGPUs(a, b model.Allocation) bool {
+	hasOtherModel := differ(a.GPUType, b.GPUType) && GPUModels(a.GPUType) != GPUModels(b.GPUType)
+	return hasOtherModel || a.ListsGPUs && b.ListsGPUs && a.GPUs != b.GPUs
 }
 
 // differ reports whether two values are both known, and not equal.
