@@ -35,8 +35,8 @@ func (a *App) Diagnose(ctx context.Context) ([]*karasuv1.Check, error) {
 		UnfinishedDeparture: a.unfinishedDeparture(), RetractedTopics: retracted.Topics, RetractedAgain: a.sharing.RetractedAgain(),
 		Config: a.config, ConfigChanged: changed, Network: a.network, Exchange: a.exchange, OverQuota: a.sharing.Publisher().OverQuota(),
 		Held: a.hold.Active(), HeldByUpgrade: heldByUpgrade, Doubts: doubts, Watched: a.importer.WatchStatus(), Credentials: a.credentials(), Appointments: a.circle.Appointments(),
-		Stored: a.commons.Topics(), PendingRetractions: len(a.publication.PendingRetractions()), AcceleratorsUndecided: a.sharing.AcceleratorsUndecided(),
-		HidesGPUTypes: a.sharing.Publisher().HidesGPUTypes(),
+		Stored: a.commons.Topics(), PendingRetractions: a.publication.PendingRetractions(), AcceleratorsUndecided: a.sharing.AcceleratorsUndecided(),
+		HidesGPUTypes: a.sharing.Publisher().HidesGPUTypes(), FormerNeighbours: a.evidence.FormerNeighbours(),
 	}), doctor.Catalog(a.home, a.config), doctor.Tuning(a.tuning.Statuses()), doctor.KeptSizes(doctor.Studies{DB: a.private, Advisor: a.advisor, Tuning: a.tuning}.KeptSizes(ctx))), nil
 }
 

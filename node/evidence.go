@@ -19,8 +19,9 @@ func (a *App) openEvidence() (*ignored.Service, error) {
 		Hubs: ignored.HubOptions{
 			File: a.home.HubExclusionsFile(), Follows: a.config.Network.FollowHubs, HasJoined: a.network.HasJoined,
 			IsHub: a.config.Network.Role == p2p.Hub, MaxAnnounced: p2p.MaxExclusions, Announce: a.network.AnnounceExclusions,
+			Signer: a.signer, Organisation: a.config.Organisation, Publish: a.exchange.Publish,
 		},
-		IsUser: a.isUser, UsersChanged: func(ctx context.Context) error { return a.sharing.UsersChanged(ctx) },
+		IsUser: a.isUser, UsersChanged: func(ctx context.Context) error { return a.sharing.UsersChanged(ctx) }, Logger: a.logger,
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/api/ignored"
 	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/api/transfer"
@@ -45,4 +46,12 @@ func (a *App) Transfer() transfer.Service {
 		Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active,
 		NeverLeft: a.publication.NeverLeft, AwaitPublication: a.sharing.PublishDue,
 	}
+}
+
+// Evidence returns what the API serves as EvidenceService.
+func (a *App) Evidence() *ignored.Service { return a.evidence }
+
+// WouldExitAfter reports whether a daemon that was started on demand would be idle so long after its last request.
+func (a *App) WouldExitAfter(sinceRequest time.Duration) bool {
+	return a.unlessDelivering(sinceRequest) >= time.Duration(a.config.Daemon.IdleExit)
 }

@@ -15,6 +15,8 @@ const (
 	// firstSweep is short, because expired records count against the quotas, and the daemon of a personal
 	// home seldom runs for an hour.
 	firstSweep = time.Minute
+	// deliveryPatience is how long after the last request an undelivered retraction keeps the daemon from being idle.
+	deliveryPatience = 24 * time.Hour
 )
 
 // Start brings the node up: network, exchange, background work, and the API last,
@@ -39,6 +41,7 @@ func (a *App) Start(ctx context.Context) error {
 	a.publication.WarnOfHold(ctx)
 	a.follower.RejoinAsked(ctx)
 	a.run(background, a.circle.Run)
+	a.run(background, a.evidence.Run)
 	a.run(background, a.sharing.Run)
 	a.run(background, a.arrivals.Run)
 	a.run(background, a.departures.Run)
@@ -156,13 +159,21 @@ func (a *App) sweepLoop(ctx context.Context) {
 	}
 }
 
-// IdleFor returns the time since the API's last request. It is 0 during a request or a background task,
-// and without the API.
+// IdleFor returns the time since the API's last request. It is 0 during a request or a background task, without the
+// API, and for up to a day while a retraction awaits its delivery, since nothing else would start the daemon again.
 func (a *App) IdleFor() time.Duration {
 	if a.server == nil || len(a.watchdog.StartedBefore(time.Now())) > 0 {
 		return 0
 	}
-	return a.server.IdleFor()
+	return a.unlessDelivering(a.server.IdleFor())
+}
+
+func (a *App) unlessDelivering(sinceRequest time.Duration) time.Duration {
+	wouldExit := sinceRequest >= time.Duration(a.config.Daemon.IdleExit)
+	if wouldExit && sinceRequest < deliveryPatience && a.publication.AwaitsDelivery() {
+		return 0
+	}
+	return sinceRequest
 }
 
 // Drain prepares an [App.Stop] that no client of the socket notices: it accepts no further ones, and waits

@@ -47,6 +47,7 @@ func (a *App) openNetwork(ctx context.Context, key crypto.PrivKey, grant *member
 		ForwardsImported: networking.Role == p2p.Hub, ImportsAnyTopic: a.config.Network.KeepsUsedOnly(), ApplyControl: a.members.ApplyControl,
 		Quotas:   exchange.Quotas{TotalBytes: int64(a.config.Network.MaxCommons), Authors: a.config.Network.MaxOrganisations},
 		Returned: func(records []*commons.Record) error { return a.sharing.NoteReturned(records) },
+		Vouched:  func(author peer.ID) { a.evidence.EndParting(author) }, HasExclusions: func(id peer.ID) bool { return a.evidence.HasExclusions(id) },
 	}
 	if networking.Role != p2p.Hub {
 		exchanging.Served, exchanging.Hubs = a.network.Served, a.network.Hubs
@@ -64,6 +65,7 @@ func (a *App) openNetwork(ctx context.Context, key crypto.PrivKey, grant *member
 	if a.evidence, err = a.openEvidence(); err != nil {
 		return err
 	}
+	a.publication.Evidence = a.evidence
 	a.network.ShareExclusions(a.evidence.Announced, a.evidence.Follow)
 	a.network.KeepApartBy(a.exchange.LeaveUndisclosed)
 	a.network.RelyOn(a.exchange.StoresAll)

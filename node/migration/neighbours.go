@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/api/ignored"
 	"github.com/karasu-project/karasu/node/api/publication"
 	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/network/boundary"
@@ -17,12 +17,10 @@ import (
 )
 
 // partFromNeighbours ends the exchange that releases up to 0.15.0 had with any home on the local network, as long as
-// neither had joined anything. It deletes the neighbours' records, and notes where to send this home's retractions.
+// neither had joined anything. It ignores the neighbours' records, and notes where to send this home's retractions.
 func (m *Migrator) partFromNeighbours(ctx context.Context) error {
-	return boundary.MigrateNeighbours(m.options.Home.DataDir, func(neighbours, members boundary.Network) error {
-		joined := m.options.Config.Networks()
-		neighbours = slices.DeleteFunc(neighbours, func(id string) bool { return slices.Contains(joined, id) })
-		return errors.Join(m.noteFormerNeighbours(ctx, neighbours), m.dropRecordsOf(neighbours, members))
+	return boundary.MigrateNeighbours(m.options.Home.DataDir, m.options.Config.Networks(), func(neighbours, members boundary.Network) error {
+		return errors.Join(m.noteFormerNeighbours(ctx, neighbours), m.ignoreNeighbours(neighbours, members))
 	})
 }
 
@@ -38,23 +36,23 @@ func (m *Migrator) noteFormerNeighbours(ctx context.Context, neighbours boundary
 	})
 }
 
-// dropRecordsOf deletes the neighbours' records. Neighbours also forwarded those of strangers. A home without a network
-// therefore keeps only its members' records, and loses those from files, which it cannot tell from the others.
-func (m *Migrator) dropRecordsOf(neighbours, members boundary.Network) error {
+// ignoreNeighbours keeps the records of those that the owner has not chosen from answers and from peers. The records of
+// other authors stay as they are, since one that a neighbour has forwarded cannot be told from one that came in a file.
+func (m *Migrator) ignoreNeighbours(neighbours, members boundary.Network) error {
 	records, settings := m.options.Commons, m.options.Config
-	ofNeighbour, neighboursErr := departure.OrganisationsOf(records, neighbours)
-	ofMember, err := departure.OrganisationsOf(records, members)
+	if settings.Circle.Name != "" { // it accepts only the records of organisations that an admin or the owner has chosen
+		return nil
+	}
+	isNeighbour, neighboursErr := departure.OrganisationsOf(records, neighbours)
+	isChosen, err := departure.OrganisationsOf(records, slices.Concat(members, settings.Networks(), settings.Network.Allow))
 	if err := errors.Join(neighboursErr, err); err != nil {
 		return err
 	}
-	hasNetwork := settings.HasJoined() || settings.Network.Role == p2p.Hub || len(settings.Network.Allow) > 0
-	dropped := map[peer.ID]time.Time{}
-	for author := range records.Authors() {
-		isChosen := ofMember[author] || author == m.options.Organisation
-		if !isChosen && (ofNeighbour[author] || !hasNetwork) {
-			dropped[author] = time.Time{}
+	names := map[peer.ID]string{}
+	for id, author := range records.Authors() {
+		if isNeighbour[id] && !isChosen[id] && id != m.options.Organisation {
+			names[id] = author.Organisation
 		}
 	}
-	_, err = records.DropSince(dropped)
-	return err
+	return ignored.MigrateNeighbours(m.options.Home.IgnoredFile(), names)
 }

@@ -42,6 +42,9 @@ func (d *DB) countTopic(topic model.Topic, now int64) topicCounts {
 		lowest := lowestIDs{limit: keptLowest}
 		for _, held := range live {
 			for _, m := range inEffect(held) {
+				if d.withheld(m) {
+					continue
+				}
 				c.served.Records++
 				isUsable := !d.excluded(m)
 				hasUsable[m.author] = hasUsable[m.author] || isUsable
@@ -95,7 +98,7 @@ func compareTopics(a, b model.Topic) int {
 
 // Served returns the numbers of usable records and of their organisations in each topic, sorted by topic
 // name. It omits the control topic and topics that have no usable records. It also counts the records that an
-// [Exclusion] hides. It does not read from disk.
+// [Exclusion] hides, unless they are withheld. It does not read from disk.
 func (d *DB) Served() []Served {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

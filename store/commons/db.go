@@ -99,6 +99,9 @@ type DB struct {
 	revocations map[revoked]Revocation
 	// exclusions holds the user's exclusions by author.
 	exclusions map[peer.ID][]Exclusion
+	// refusals holds those of the node's hubs. hubIndex is nil while there are none.
+	refusals map[peer.ID][]Exclusion
+	hubIndex *Index
 }
 
 // OpenDB opens the database in dir, creating it if necessary. The error wraps [ErrInUse] if another
@@ -193,7 +196,7 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 	for _, m := range oldRecords {
 		delete(d.byID, m.id)
 		if !slices.Contains(newRecords, m) {
-			d.index.remove(m)
+			d.unindex(m)
 		}
 	}
 	if len(newRecords) == 0 {
@@ -203,7 +206,7 @@ func (d *DB) replace(s slot, newRecords []*meta) {
 	d.slots[s] = newRecords
 	for _, m := range newRecords {
 		d.byID[m.id] = m
-		d.index.insert(m)
+		d.reindex(m)
 	}
 	d.group(newRecords)
 }

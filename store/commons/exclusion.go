@@ -24,6 +24,9 @@ type Exclusion struct {
 	// Block deletes and refuses the records, so that the node does not forward them. Otherwise they are
 	// stored and forwarded as usual.
 	Block bool
+	// Withhold keeps every record of the author from peers, including those that the exclusion does not cover.
+	// They stay stored.
+	Withhold bool
 }
 
 // Covers reports whether the exclusion applies to a stored record.
@@ -49,15 +52,13 @@ func (x Exclusion) covers(s slot, kind karasuv1.RecordKind) bool {
 // Exclude replaces the exclusions, deletes the blocked records and notifies subscribers. Exclusions are not
 // saved, so call it again after [OpenDB].
 //
-// An excluded record is not usable. Only [DB.Served] and [DB.Authors] still count it, since they describe
-// what the node offers to peers.
+// An excluded record is not usable. [DB.Authors] still counts it, and so does [DB.Served] unless it is withheld.
 func (d *DB) Exclude(exclusions []Exclusion) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.exclusions = make(map[peer.ID][]Exclusion)
-	for _, x := range exclusions {
-		d.exclusions[x.Author] = append(d.exclusions[x.Author], x)
-	}
+	before := d.exclusions
+	d.exclusions = byAuthor(exclusions)
+	d.reindexAuthors(before, d.exclusions)
 	for _, g := range d.topics {
 		g.counts.Store(nil)
 	}
@@ -67,6 +68,14 @@ func (d *DB) Exclude(exclusions []Exclusion) error {
 	}
 	d.kv.Notify()
 	return err
+}
+
+func byAuthor(exclusions []Exclusion) map[peer.ID][]Exclusion {
+	grouped := make(map[peer.ID][]Exclusion)
+	for _, x := range exclusions {
+		grouped[x.Author] = append(grouped[x.Author], x)
+	}
+	return grouped
 }
 
 // Blocked reports whether an exclusion blocks r. [DB.Put] does not store such a record.

@@ -29,24 +29,25 @@ func (d *DB) IsImportedContent(id ID) bool {
 	return m != nil && m.imported && m.kind != karasuv1.RecordKind_RECORD_KIND_RETRACTION
 }
 
-// HasRecordsIn reports whether a topic has a stored record or retraction. Those from files count only with countImported.
+// HasRecordsIn reports whether a topic has a stored record or retraction that is not withheld. Those from files count
+// only with countImported.
 func (d *DB) HasRecordsIn(topic model.Topic, countImported bool) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	g := d.topics[topic]
-	return g != nil && g.slots.hasAny(countImported)
+	return g != nil && d.hasAny(g.slots, countImported)
 }
 
 // HasRecordsBy is like [DB.HasRecordsIn] for an author.
 func (d *DB) HasRecordsBy(author peer.ID, countImported bool) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.slotsBy(author).hasAny(countImported)
+	return d.hasAny(d.slotsBy(author), countImported)
 }
 
-func (s slotSet) hasAny(countImported bool) bool {
-	for first := range s {
-		if countImported || !first.imported {
+func (d *DB) hasAny(slots slotSet, countImported bool) bool {
+	for first := range slots {
+		if (countImported || !first.imported) && !d.withheld(first) {
 			return true
 		}
 	}

@@ -24,6 +24,7 @@ var decoders = map[karasuv1.RecordKind]struct {
 	karasuv1.RecordKind_RECORD_KIND_THROUGHPUT:      {&karasuv1.Throughput{}, validateThroughput},
 	karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS: {&karasuv1.TrainingSpeeds{}, validateSpeeds},
 	karasuv1.RecordKind_RECORD_KIND_ANNOUNCEMENT:    {&karasuv1.Announcement{}, validateAnnouncement},
+	karasuv1.RecordKind_RECORD_KIND_EXCLUSION:       {&karasuv1.HubExclusion{}, validateHubDecision},
 	karasuv1.RecordKind_RECORD_KIND_MEMBERSHIP:      {&karasuv1.Membership{}, nil},
 	karasuv1.RecordKind_RECORD_KIND_DELEGATION:      {&karasuv1.OrganisationKeys{}, nil},
 }
@@ -49,7 +50,7 @@ func ValidateBody(r *Record) error {
 // misbehaved or that the database is damaged.
 func RelayedUnchecked(r *Record) bool {
 	newFamily := r.Kind == karasuv1.RecordKind_RECORD_KIND_RUNTIME_MODEL && r.Key == RuntimeKey(bellamy.RoundedFamily)
-	return newFamily || r.Kind == kindSpeeds
+	return newFamily || r.Kind == kindSpeeds || r.Kind == karasuv1.RecordKind_RECORD_KIND_EXCLUSION
 }
 
 // ParseBody parses a record body into its protobuf message. It does not check that the values are in

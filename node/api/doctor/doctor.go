@@ -80,8 +80,10 @@ type Daemon struct {
 	RetractedAgain private.Retracted
 	// OverQuota counts the records that the quota keeps from being published.
 	OverQuota int
-	// PendingRetractions counts those that no peer has confirmed.
-	PendingRetractions int
+	// PendingRetractions are those that no peer has confirmed.
+	PendingRetractions []commons.Entry
+	// FormerNeighbours names the organisations whose records are ignored because no owner had chosen the exchange.
+	FormerNeighbours []string
 	// AcceleratorsUndecided reports that the operator is yet to answer [report.AcceleratorsQuestion].
 	AcceleratorsUndecided bool
 	// HidesGPUTypes is true if jobs are published on machine types whose GPU model only their records could reveal.
@@ -108,9 +110,8 @@ func Diagnose(ctx context.Context, d Daemon) []*karasuv1.Check {
 	}
 	c.modelSpreads(d.Config.Share)
 	c.retractedAgain(d.RetractedAgain)
-	if d.PendingRetractions > 0 {
-		c.warn("retractions", "keep the daemon running until a peer connects", "no peer has confirmed %s", english.Plural(d.PendingRetractions, "retraction", ""))
-	}
+	c.pendingRetractions(d.PendingRetractions, d.Config)
+	c.formerNeighbours(d.FormerNeighbours)
 	c.departure(d)
 	c.keep(d.Config.Network, d.Stored, d.Network.Served())
 	c.doubts(d.Doubts, !d.Config.Unnamed() && !d.Config.Share.PublishesNothing())

@@ -2,9 +2,14 @@ package doctor
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/share"
+	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -36,5 +41,28 @@ func (c *checks) retractedAgain(r private.Retracted) {
 	}
 	if len(r.Topics) > 0 {
 		c.warn("retracted", "confirm each with karasu share retract --topic TOPIC, or add --undo to publish it", finding, "topics", some(r.Topics))
+	}
+}
+
+// pendingRetractions names the topics of retractions, which come sorted by topic.
+func (c *checks) pendingRetractions(pending []commons.Entry, settings config.Config) {
+	if len(pending) == 0 {
+		return
+	}
+	var topics []string
+	for _, r := range pending {
+		topics = append(topics, strings.TrimPrefix(r.Topic.String(), model.TopicPrefix))
+	}
+	advice := "keep the daemon running until a peer connects"
+	if settings.Daemon.OnDemand && settings.HasJoined() {
+		advice = "the daemon keeps running for up to a day after each command; if no peer connects by then, run karasu share retract again"
+	}
+	c.warn("retractions", advice, "no peer has confirmed %s in %s", english.Plural(len(pending), "retraction", ""), some(slices.Compact(topics)))
+}
+
+func (c *checks) formerNeighbours(names []string) {
+	if len(names) > 0 {
+		c.warn("neighbours", "share a network with them, or decide on each: karasu peers ignore NAME --undo uses its records, and without --undo they stay ignored",
+			"the records of %s are ignored, because they came over the local network without either owner's choice", some(names))
 	}
 }

@@ -1,16 +1,16 @@
 package ignored
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/node/base/statefile"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
 )
 
 // A hub announces what its operator has stopped forwarding, and its members may follow that. A member keeps
@@ -28,17 +28,22 @@ type HubOptions struct {
 	IsHub        bool
 	MaxAnnounced int
 	Announce     func()
+	// Signer signs this node's decisions under the name Organisation, and Publish stores and sends them.
+	Signer       *commons.Signer
+	Organisation string
+	Publish      func(context.Context, []*commons.Record) error
 }
 
 // hubLists is the content of [HubOptions.File].
 type hubLists struct {
-	// Entries have their Hub set.
+	// Entries are those of each hub's latest greeting, and have their Hub set.
 	Entries []entry `json:"entries,omitempty"`
+	// Signers are the hubs whose latest greeting said that they sign their decisions. The records of any other are
+	// outdated, as they are after its return to a release without them.
+	Signers []peer.ID `json:"signers,omitempty"`
 	// Overridden are those that the user has undone, for whichever hub lists them.
 	Overridden []entry `json:"overridden,omitempty"`
 }
-
-var pseudonymPattern = lazyregexp.New(`^[0-9a-f]{8,64}$`)
 
 // Announced returns the entries that this node tells its members.
 func (s *Service) Announced() []*karasuv1.HubExclusion { return *s.announced.Load() }
@@ -56,37 +61,40 @@ func (s *Service) canAnnounce() bool {
 	return s.opts.Hubs.IsHub && len(s.Announced()) < s.opts.Hubs.MaxAnnounced
 }
 
-// Follow replaces the list of a hub, and forgets those of former hubs. An invalid list changes nothing.
-func (s *Service) Follow(hub peer.ID, list []*karasuv1.HubExclusion) error {
+// HasExclusions reports whether a peer is one of this node's hubs, and blocks some records.
+func (s *Service) HasExclusions(hub peer.ID) bool { return (*s.excludingHubs.Load())[hub] }
+
+// Follow replaces the list of a hub by that of its greeting, and forgets those of former hubs. An invalid list changes nothing.
+func (s *Service) Follow(hub peer.ID, greeting *karasuv1.Hello) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	isReplaced := func(id peer.ID) bool { return id == hub || !s.opts.Hubs.HasJoined(id) }
 	next := s.hubs
-	next.Entries = slices.DeleteFunc(slices.Clone(next.Entries), func(e entry) bool { return e.Hub == hub || !s.opts.Hubs.HasJoined(e.Hub) })
-	for _, m := range list {
-		e, err := entryOf(hub, m)
+	next.Entries = slices.DeleteFunc(slices.Clone(next.Entries), func(e entry) bool { return isReplaced(e.Hub) })
+	next.Signers = slices.DeleteFunc(slices.Clone(next.Signers), isReplaced)
+	for _, m := range greeting.GetExclusions() {
+		decided, err := commons.ParseHubDecision(m)
 		if err != nil {
 			return err
 		}
-		next.Entries = append(next.Entries, e)
+		next.Entries = append(next.Entries, entryOf(hub, decided.Exclusion))
 	}
-	if maps.Equal(setOf(next.Entries), setOf(s.hubs.Entries)) {
+	if greeting.GetSignsExclusions() {
+		next.Signers = append(next.Signers, hub)
+	}
+	slices.Sort(next.Signers)
+	if maps.Equal(setOf(next.Entries), setOf(s.hubs.Entries)) && slices.Equal(next.Signers, s.hubs.Signers) {
 		return nil
 	}
 	return s.replaceHubLists(next)
 }
 
-func entryOf(hub peer.ID, m *karasuv1.HubExclusion) (entry, error) {
-	author, err := peer.IDFromBytes(m.GetOrganisation())
-	e := entry{Hub: hub, Organisation: author}
-	if err != nil || m.GetWorkload() == "" {
-		return e, err
+func entryOf(hub peer.ID, x commons.Exclusion) entry {
+	e := entry{Hub: hub, Organisation: x.Author, Workload: x.Workload}
+	if x.Workload != "" {
+		e.Topic = x.Topic.String()
 	}
-	if !pseudonymPattern.MatchString(m.GetWorkload()) {
-		return e, fmt.Errorf("%q is no workload's pseudonym", model.Clip(m.GetWorkload()))
-	}
-	e.Workload, e.Topic = m.GetWorkload(), m.GetTopic()
-	_, err = e.exclusion()
-	return e, err
+	return e
 }
 
 func setOf(entries []entry) map[entry]bool {
@@ -101,24 +109,53 @@ func (s *Service) replaceHubLists(next hubLists) error {
 	if err := statefile.WriteJSON(s.opts.Hubs.File, next); err != nil {
 		return fmt.Errorf("saving the hubs' exclusions: %w", err)
 	}
+	before := s.listedByHubs()
+	isOverridden := len(next.Overridden) != len(s.hubs.Overridden)
 	s.hubs = next
-	if s.opts.Hubs.IsHub {
-		defer s.opts.Refetch()
+	if _, err := s.readDecisions(); err != nil {
+		return err
 	}
+	if !isOverridden && slices.Equal(before, s.listedByHubs()) {
+		return nil
+	}
+	return s.applyHubs()
+}
+
+// applyHubs follows a change of the hubs' exclusions. The records of a lifted one are then exchanged again.
+func (s *Service) applyHubs() error {
+	defer s.opts.Refetch()
 	return s.apply()
+}
+
+// listedByHubs returns what each of the node's present hubs excludes. A signed decision outranks the hub's greeting,
+// which is outdated after a restore until a member has returned that decision.
+func (s *Service) listedByHubs() []entry {
+	listed := slices.DeleteFunc(slices.Clone(s.hubs.Entries), func(e entry) bool {
+		_, isSigned := s.decisions[e.Hub][e.subject()]
+		return isSigned
+	})
+	for _, hub := range s.hubs.Signers {
+		for _, d := range s.decisionsOf(hub) {
+			if !d.Lifted {
+				listed = append(listed, entryOf(hub, d.Exclusion))
+			}
+		}
+	}
+	return slices.DeleteFunc(listed, func(e entry) bool { return !s.opts.Hubs.HasJoined(e.Hub) })
 }
 
 // ofHubs divides the exclusions of the node's present hubs, each once, by whether it applies them.
 func (s *Service) ofHubs() (followed, notFollowed []entry) {
-	if len(s.hubs.Entries) == 0 {
+	listed := s.listedByHubs()
+	if len(listed) == 0 {
 		return nil, nil
 	}
-	authors := s.opts.Commons.Authors()
-	for _, e := range s.hubs.Entries {
-		isListed := slices.ContainsFunc(followed, e.hasSubjectOf) || slices.ContainsFunc(notFollowed, e.hasSubjectOf)
-		if isListed || !s.opts.Hubs.HasJoined(e.Hub) {
+	authors, isSeen := s.opts.Commons.Authors(), make(map[entry]bool)
+	for _, e := range listed {
+		if isSeen[e.subject()] {
 			continue
 		}
+		isSeen[e.subject()] = true
 		e.Name = authors[e.Organisation].Organisation
 		isOwn := e.Organisation == s.opts.Self().Organisation
 		if !s.opts.Hubs.Follows || isOwn || slices.ContainsFunc(s.hubs.Overridden, e.hasSubjectOf) {
@@ -131,6 +168,23 @@ func (s *Service) ofHubs() (followed, notFollowed []entry) {
 	return followed, notFollowed
 }
 
+// noteRefusals tells the commons which records the hubs refuse, whether this node follows them or not.
+func (s *Service) noteRefusals() error {
+	var refused []commons.Exclusion
+	hubs := make(map[peer.ID]bool)
+	for _, e := range s.listedByHubs() {
+		x, err := e.exclusion()
+		if err != nil {
+			return fmt.Errorf("%s: %w; delete the file", s.opts.Hubs.File, err)
+		}
+		x.Block = true
+		refused, hubs[e.Hub] = append(refused, x), true
+	}
+	s.opts.Commons.NoteRefused(refused)
+	s.excludingHubs.Store(&hubs)
+	return nil
+}
+
 // inForce returns the user's own entries, and then those that the node follows.
 func (s *Service) inForce() []entry {
 	followed, _ := s.ofHubs()
@@ -140,6 +194,6 @@ func (s *Service) inForce() []entry {
 // override stops following an entry of a hub.
 func (s *Service) override(e entry) error {
 	next := s.hubs
-	next.Overridden = append(slices.Clone(next.Overridden), entry{Organisation: e.Organisation, Workload: e.Workload})
+	next.Overridden = append(slices.Clone(next.Overridden), e.subject())
 	return s.replaceHubLists(next)
 }

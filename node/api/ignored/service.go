@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -40,6 +41,7 @@ type Options struct {
 	// UsersChanged is called after a change of what [Service.Ignores] reports.
 	UsersChanged func(context.Context) error
 	Hubs         HubOptions
+	Logger       *slog.Logger
 }
 
 // Service implements EvidenceService. It is safe for concurrent use.
@@ -49,6 +51,10 @@ type Service struct {
 	mu      sync.Mutex
 	entries []entry
 	hubs    hubLists
+	// decisions has the latest one of each host about each [entry.subject].
+	decisions map[peer.ID]map[entry]decision
+	// excludingHubs and neighbours can be read without mu, so that no session waits.
+	excludingHubs, neighbours atomic.Pointer[map[peer.ID]bool]
 	// announced can be read without mu, so that no greeting waits.
 	announced atomic.Pointer[[]*karasuv1.HubExclusion]
 	// users can be read without mu, which is held during [Options.UsersChanged].
@@ -67,17 +73,24 @@ type entry struct {
 	StopForwarding bool   `json:"stop_forwarding,omitempty"`
 	// Announced is false for the entries of earlier releases, which told nobody.
 	Announced bool `json:"announced,omitempty"`
+	// Revision is that of the decision to announce the entry, or 0 if its time is unknown.
+	Revision uint64 `json:"revision,omitempty"`
+	// FormerNeighbour is as in [karasuv1.IgnoredEvidence]. AlsoByUser is true if the user has ignored that neighbour too.
+	FormerNeighbour bool `json:"former_neighbour,omitempty"`
+	AlsoByUser      bool `json:"also_by_user,omitempty"`
 	// Hub is set if the entry is that hub's.
 	Hub peer.ID `json:"hub,omitempty"`
 }
 
-// hasSubjectOf reports whether two entries are for the same organisation and workload, or the same user.
-func (e entry) hasSubjectOf(o entry) bool {
-	return o.User == e.User && o.Organisation == e.Organisation && o.Workload == e.Workload
+// subject returns only the entry's organisation and workload, or its user.
+func (e entry) subject() entry {
+	return entry{User: e.User, Organisation: e.Organisation, Workload: e.Workload}
 }
 
+func (e entry) hasSubjectOf(o entry) bool { return e.subject() == o.subject() }
+
 func (e entry) exclusion() (commons.Exclusion, error) {
-	x := commons.Exclusion{Author: e.Organisation, Workload: e.Workload, Block: e.StopForwarding}
+	x := commons.Exclusion{Author: e.Organisation, Workload: e.Workload, Block: e.StopForwarding, Withhold: e.FormerNeighbour}
 	if err := e.Organisation.Validate(); err != nil {
 		return x, fmt.Errorf("organisation_id: %w", err)
 	}
@@ -95,12 +108,15 @@ func Open(opts Options) (*Service, error) {
 	if err := cmp.Or(statefile.ReadJSON(opts.File, &s.entries), statefile.ReadJSON(opts.Hubs.File, &s.hubs)); err != nil {
 		return nil, err
 	}
+	if _, err := s.readDecisions(); err != nil {
+		return nil, err
+	}
 	return s, s.apply()
 }
 
 func (s *Service) apply() error {
 	var exclusions []commons.Exclusion
-	ignored := map[users.User]bool{}
+	ignored, neighbours := map[users.User]bool{}, map[peer.ID]bool{}
 	for i, e := range s.inForce() {
 		if e.User != "" {
 			ignored[e.User] = true
@@ -111,7 +127,14 @@ func (s *Service) apply() error {
 			return fmt.Errorf("%s, entry %d: %w; correct or remove the entry", s.opts.File, i+1, err)
 		}
 		exclusions = append(exclusions, x)
+		if e.FormerNeighbour {
+			neighbours[e.Organisation] = true
+		}
 	}
+	if err := s.noteRefusals(); err != nil {
+		return err
+	}
+	s.neighbours.Store(&neighbours)
 	s.announced.Store(new(s.listAnnounced()))
 	s.users.Store(&ignored)
 	return s.opts.Commons.Exclude(exclusions)
@@ -136,6 +159,13 @@ func (s *Service) ListIgnored(context.Context, *connect.Request[karasuv1.ListIgn
 	return connect.NewResponse(&karasuv1.ListIgnoredResponse{Ignored: ignored, FollowsHubs: new(s.opts.Hubs.Follows), NotFollowed: notFollowed}), nil
 }
 
+// Blocked describes the user's entries whose records the node deletes and refuses.
+func (s *Service) Blocked() ([]*karasuv1.IgnoredEvidence, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.describe(slices.DeleteFunc(slices.Clone(s.entries), func(e entry) bool { return !e.StopForwarding })...)
+}
+
 // Ignore implements the service.
 func (s *Service) Ignore(ctx context.Context, req *connect.Request[karasuv1.IgnoreRequest]) (*connect.Response[karasuv1.IgnoreResponse], error) {
 	s.mu.Lock()
@@ -152,18 +182,10 @@ func (s *Service) Ignore(ctx context.Context, req *connect.Request[karasuv1.Igno
 	if err != nil {
 		return nil, err
 	}
-	if changed.Hub != "" {
-		err = s.override(changed)
-	} else {
-		err = s.replace(entries)
-	}
-	if err != nil {
+	if err := s.save(ctx, changed, entries, req.Msg.GetUndo()); err != nil {
 		return nil, err
 	}
-	if changed.Announced {
-		s.opts.Hubs.Announce()
-	}
-	if req.Msg.GetUndo() && changed.StopForwarding {
+	if req.Msg.GetUndo() && (changed.StopForwarding || changed.FormerNeighbour) {
 		s.opts.Refetch()
 	}
 	if changed.User != "" {
@@ -176,6 +198,28 @@ func (s *Service) Ignore(ctx context.Context, req *connect.Request[karasuv1.Igno
 		return nil, err
 	}
 	return connect.NewResponse(&karasuv1.IgnoreResponse{Changed: described[0], Ignored: ignored}), nil
+}
+
+// save stores the list in which one entry has been added or removed. If only the first step succeeds, as in a crash,
+// [Service.Update] takes the second.
+func (s *Service) save(ctx context.Context, changed entry, entries []entry, isRemoved bool) error {
+	switch {
+	case changed.Hub != "":
+		return s.override(changed)
+	case !changed.Announced:
+		return s.replace(entries)
+	}
+	defer s.opts.Hubs.Announce()
+	if isRemoved {
+		if err := s.sign(ctx, changed, true, s.nextRevision(changed)); err != nil {
+			return err
+		}
+		return s.replace(entries)
+	}
+	if err := s.replace(entries); err != nil {
+		return err
+	}
+	return s.sign(ctx, changed, false, max(changed.Revision, 1))
 }
 
 // add returns the entry that a request asks for, and the list with it.
@@ -192,11 +236,16 @@ func (s *Service) add(ctx context.Context, req *karasuv1.IgnoreRequest) (entry, 
 	if at < 0 {
 		at, entries = len(entries), append(entries, e)
 	}
+	added := &entries[at]
+	added.AlsoByUser = added.FormerNeighbour
 	if req.GetStopForwarding() {
-		entries[at].StopForwarding = true
-		entries[at].Announced = entries[at].Announced || s.canAnnounce()
+		added.StopForwarding, added.Announced = true, added.Announced || s.canAnnounce()
 	}
-	return entries[at], entries, nil
+	// Repeating an exclusion is a new decision, which outranks a lifting that a restored hub has yet to get back.
+	if req.GetStopForwarding() && added.Announced {
+		added.Revision = s.nextRevision(*added)
+	}
+	return *added, entries, nil
 }
 
 // remove returns the entry that a request names, and the list without it.
@@ -246,7 +295,7 @@ func (s *Service) describe(entries ...entry) ([]*karasuv1.IgnoredEvidence, error
 		}
 		out[i] = &karasuv1.IgnoredEvidence{
 			OrganisationId: e.Organisation.String(), Organisation: e.Name, Workload: e.Workload, Topic: e.Topic, StopForwarding: e.StopForwarding,
-			Hub: e.Hub.String(), Announced: e.Announced,
+			Hub: e.Hub.String(), Announced: e.Announced, FormerNeighbour: e.FormerNeighbour,
 		}
 		for _, h := range s.runData(e.Organisation) {
 			if x.Covers(h) {

@@ -78,12 +78,12 @@ func (s *Service) retractAt(ctx context.Context, neighbour peer.AddrInfo, retrac
 	}
 	err := p2p.Visit(ctx, neighbour, func(h host.Host) error {
 		stored, err := exchange.SendRetractions(ctx, h, neighbour.ID, retractions, envelope)
-		if err != nil {
+		if err != nil || s.Config.HasJoined() { // the home's network needs them too, and a neighbour does not reach it
 			return err
 		}
 		return s.Commons.Confirm(stored)
 	})
-	if err != nil { // that is normal once it has closed its port, and deleted this home's records
+	if err != nil { // that is normal once it has closed its port, and ignores this home's records
 		s.Logger.DebugContext(ctx, "cannot send retractions to a former neighbour", "peer", neighbour.ID, "error", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/node/api/departure"
+	"github.com/karasu-project/karasu/node/api/ignored"
 	"github.com/karasu-project/karasu/node/api/members"
 	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/config"
@@ -40,6 +41,7 @@ type Service struct {
 	Hold       *sharing.Hold
 	AuditLog   *share.AuditLog
 	Departures *departure.Service
+	Evidence   *ignored.Service
 	Logger     *slog.Logger
 }
 

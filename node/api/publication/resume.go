@@ -20,7 +20,7 @@ func (s *Service) WarnOfHold(ctx context.Context) {
 }
 
 // Resume ends the hold that follows [config.Home.Restore] or the start of a second history, after recovering
-// the removals and retractions that connected peers know. A dry run recovers them too, but keeps the hold.
+// the removals, exclusions and retractions that connected peers know. A dry run recovers them too, but keeps the hold.
 func (s *Service) Resume(ctx context.Context, dryRun bool) (*karasuv1.ResumeSharingResponse, error) {
 	if !s.Hold.Active() {
 		return &karasuv1.ResumeSharingResponse{}, nil
@@ -32,7 +32,7 @@ func (s *Service) Resume(ctx context.Context, dryRun bool) (*karasuv1.ResumeShar
 		s.Logger.WarnContext(ctx, "cannot synchronise with every peer", "error", err)
 		peers = 0
 	}
-	if err := s.Circle.Update(ctx); err != nil {
+	if err := cmp.Or(s.Circle.Update(ctx), s.Evidence.Update(ctx)); err != nil {
 		return nil, err
 	}
 	out, err := s.Sharing.Resume(ctx, dryRun)
@@ -44,6 +44,9 @@ func (s *Service) Resume(ctx context.Context, dryRun bool) (*karasuv1.ResumeShar
 	}
 	s.Exchange.Reconsider()
 	out.SynchronisedPeers = uint32(peers)
+	if out.Exclusions, err = s.Evidence.Blocked(); err != nil {
+		return nil, err
+	}
 	out.Members, err = s.Members.Members(ctx)
 	return out, err
 }

@@ -11,8 +11,9 @@ import (
 
 // Disclosure decides which of a node's stored records its peers may get, and which topics and authors they may learn of.
 //
-// A node passes on what peers have sent, with two exceptions. A node that has records of several networks cannot tell
-// which may go where, and so sends only its own. And a file was meant for its recipient, so only a hub forwards it.
+// A node passes on what peers have sent, with three exceptions. A node that has records of several networks cannot tell
+// which may go where, and so sends only its own. A file was meant for its recipient, so only a hub forwards it. And
+// nobody forwards a record that the store withholds.
 //
 // The name of a topic is as private as its records. A node neither lists nor subscribes to a topic of which it may
 // send nothing, but it still compares that topic with a peer that names it first. The retractions in a file thus reach
@@ -53,8 +54,11 @@ func (d Disclosure) NamesAuthor(author peer.ID) bool {
 
 // offers reports whether peers may have a stored record.
 func (d Disclosure) offers(topic model.Topic, id commons.ID) bool {
-	if d.ownOnly {
+	switch {
+	case d.ownOnly:
 		return d.isOurs(topic, id)
+	case d.e.opts.Store.IsWithheld(id):
+		return false
 	}
 	return d.e.opts.ForwardsImported || !d.e.opts.Store.IsImportedContent(id)
 }

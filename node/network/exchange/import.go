@@ -42,6 +42,9 @@ func (e *Exchange) Import(ctx context.Context, envelopes [][]byte) ([]Imported, 
 			refusal = e.validator.judge(r, r.Topic, Sync)
 		}
 		results[i] = Imported{r, refusal}
+		if refusal != nil && refusal.Reason == Duplicate {
+			e.opts.Vouched(r.Author)
+		}
 		if refusal == nil {
 			e.validator.Stored(r) // count r against the quotas before checking the next record
 			accepted, pending[r] = append(accepted, r), &results[i]

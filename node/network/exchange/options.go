@@ -61,8 +61,9 @@ type Store interface {
 	PutAll(ctx context.Context, records []*commons.Record, own bool) ([]commons.Outcome, error)
 	// PutImported stores a batch of others' records that came in a file.
 	PutImported(ctx context.Context, records []*commons.Record) ([]commons.Outcome, error)
-	// IsImportedContent, HasRecordsIn and HasRecordsBy are those of [commons.DB].
+	// IsImportedContent, IsWithheld, HasRecordsIn and HasRecordsBy are those of [commons.DB].
 	IsImportedContent(id commons.ID) bool
+	IsWithheld(id commons.ID) bool
 	HasRecordsIn(topic model.Topic, countImported bool) bool
 	HasRecordsBy(author peer.ID, countImported bool) bool
 	// Get returns a record by id; the error wraps [commons.ErrNotFound].
@@ -84,6 +85,8 @@ type Store interface {
 	Served() []commons.Served
 	// Index returns the index of stored records that range-based set reconciliation uses.
 	Index() *commons.Index
+	// HubIndex is the same for a hub that has exclusions.
+	HubIndex() *commons.Index
 	// Usage returns the size of the store, at a cost that does not grow with it.
 	Usage() commons.Usage
 	// UsageOf returns what is stored of one author.
@@ -172,6 +175,12 @@ type Options struct {
 	Returned func([]*commons.Record) error
 	// Received, if set, is called with each new record of another node once it is stored. It must be safe for concurrent use.
 	Received func(*commons.Record)
+	// Vouched, if set, is called with the author of a record that is new to this node, that is in a file, or that is
+	// withheld here and offered by its signer or by a hub. It must be safe for concurrent use.
+	Vouched func(author peer.ID)
+	// HasExclusions, if set, reports that a peer is a hub of this node which blocks some records. It must be safe for
+	// concurrent use.
+	HasExclusions func(peer.ID) bool
 	// Receipts, if set, is told when a sync session shows that a peer has stored an awaited record.
 	Receipts Receipts
 	// Hubs, if set, lists the connected hubs, which are expected to store this node's records; see
@@ -188,6 +197,9 @@ type Options struct {
 func (o Options) withDefaults() (Options, []Pattern, error) {
 	if o.Host == nil || o.PubSub == nil || o.Store == nil {
 		return o, nil, fmt.Errorf("%w: host, pubsub and store are required", ErrOptions)
+	}
+	if o.Vouched == nil {
+		o.Vouched = func(peer.ID) {}
 	}
 	patterns, err := ParsePatterns(o.Patterns)
 	if err != nil {

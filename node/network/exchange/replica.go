@@ -3,11 +3,13 @@ package exchange
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
 
@@ -47,7 +49,12 @@ var _ Replica = (*replica)(nil)
 
 func (r *replica) Peer() peer.ID { return r.peer }
 
-func (r *replica) Index() *commons.Index { return r.e.opts.Store.Index() }
+func (r *replica) Index() *commons.Index {
+	if r.e.opts.HasExclusions != nil && r.e.opts.HasExclusions(r.peer) {
+		return r.e.opts.Store.HubIndex()
+	}
+	return r.e.opts.Store.Index()
+}
 
 func (r *replica) Since() commons.Day { return r.firstDay }
 
@@ -59,7 +66,37 @@ func (r *replica) Patterns() []Pattern {
 }
 
 func (r *replica) Claim(ids []commons.ID) ([]commons.ID, int) {
+	r.noteWithheld(ids)
 	return r.e.fetches.claim(&r.fetcher, ids, r.e.opts.Store.Has, time.Now())
+}
+
+// noteWithheld finds the authors of withheld records who are in this node's network, by the records that the peer
+// offers. Only the signer and a hub can show that, because any other peer may have got its copy from this node.
+func (r *replica) noteWithheld(offered []commons.ID) {
+	o := &r.e.opts
+	isHub := o.Hubs != nil && slices.Contains(o.Hubs(), r.peer)
+	for _, id := range offered {
+		if !o.Store.IsWithheld(id) {
+			continue
+		}
+		if record, err := o.Store.Get(id); err == nil && (isHub || record.Host == r.peer) {
+			o.Vouched(record.Author)
+		}
+	}
+}
+
+func (r *replica) offers(topic model.Topic, id commons.ID) bool {
+	return r.Disclosure.offers(topic, id) || r.isDecisionOfPeer(topic, id)
+}
+
+// isDecisionOfPeer reports whether a record is an exclusion that the peer has signed. Even a node that forwards nothing
+// returns those, since a restored hub may have no other source.
+func (r *replica) isDecisionOfPeer(topic model.Topic, id commons.ID) bool {
+	if topic != commons.ControlTopic() {
+		return false
+	}
+	record, err := r.e.opts.Store.Get(id)
+	return err == nil && record.Kind == karasuv1.RecordKind_RECORD_KIND_EXCLUSION && record.Host == r.peer
 }
 
 func (r *replica) Envelope(id commons.ID) ([]byte, error) {
@@ -70,7 +107,7 @@ func (r *replica) Envelope(id commons.ID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !r.e.Disclosure().offers(rec.Topic, id) { // a peer can ask for what it was not offered
+	if !r.e.Disclosure().offers(rec.Topic, id) && !r.isDecisionOfPeer(rec.Topic, id) { // a peer can ask for what it was not offered
 		return nil, commons.ErrNotFound
 	}
 	if err := rec.CheckTime(r.e.opts.Now()); err != nil {
@@ -212,8 +249,8 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, putOthers
 				stored++
 				e.watchForClone(part.records[i])
 			}
-			if o == commons.Stored && !part.own && e.opts.Received != nil {
-				e.opts.Received(part.records[i])
+			if o == commons.Stored && !part.own {
+				e.noteArrival(part.records[i])
 			}
 			onOutcome(part.records[i], o)
 		}
@@ -227,4 +264,12 @@ func (e *Exchange) put(ctx context.Context, records []*commons.Record, putOthers
 	}
 	e.counters.add(func(s *Stats) { s.RecordsIn += uint64(stored) })
 	return stored, nil
+}
+
+// noteArrival is called with each new record of another node.
+func (e *Exchange) noteArrival(r *commons.Record) {
+	e.opts.Vouched(r.Author)
+	if e.opts.Received != nil {
+		e.opts.Received(r)
+	}
 }

@@ -16,14 +16,14 @@ const MaxExclusions = 128
 type exclusions struct {
 	// announced and follow are as in [Network.ShareExclusions], or nil.
 	announced func() []*karasuv1.HubExclusion
-	follow    func(hub peer.ID, list []*karasuv1.HubExclusion) error
+	follow    func(hub peer.ID, greeting *karasuv1.Hello) error
 	// asking is held from a repeated greeting until its list is applied, so that the latest list wins.
 	asking sync.Mutex
 }
 
-// ShareExclusions must precede Start. announced returns what this node tells its peers, and follow gets the whole
-// list of each hub that it has joined. Both must be safe for concurrent use.
-func (n *Network) ShareExclusions(announced func() []*karasuv1.HubExclusion, follow func(hub peer.ID, list []*karasuv1.HubExclusion) error) {
+// ShareExclusions must precede Start. announced returns what this node tells its peers, and follow gets the greeting
+// of each hub that it has joined. Both must be safe for concurrent use.
+func (n *Network) ShareExclusions(announced func() []*karasuv1.HubExclusion, follow func(hub peer.ID, greeting *karasuv1.Hello) error) {
 	n.exclusions.announced, n.exclusions.follow = announced, follow
 }
 
@@ -42,7 +42,7 @@ func (n *Network) followExclusions(id peer.ID, response *karasuv1.Hello) {
 	if !isOwnHub || n.exclusions.follow == nil || n.ctx.Err() != nil {
 		return
 	}
-	if err := n.exclusions.follow(id, response.GetExclusions()); err != nil {
+	if err := n.exclusions.follow(id, response); err != nil {
 		n.logger.Warn("cannot apply a hub's exclusions", "peer", id, "error", err)
 	}
 }

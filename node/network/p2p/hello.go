@@ -66,7 +66,7 @@ func (n *Network) serveHello(s network.Stream) {
 		response := n.hello(s.Conn().RemotePeer())
 		response.Refused = n.visitor.Load() || !n.position().Accepts(n.describe(s.Conn(), request))
 		if !response.GetRefused() && n.exclusions.announced != nil {
-			response.Exclusions = n.exclusions.announced()
+			response.Exclusions, response.SignsExclusions = n.exclusions.announced(), response.GetHub()
 		}
 		if request.GetExclusionsChanged() { // before the response, so that the limit on streams bounds these calls
 			n.refreshExclusions(s.Conn())

@@ -34,6 +34,11 @@ func (n *Network) MissingHubs() []peer.ID {
 	if len(n.Hubs()) > 0 {
 		return nil
 	}
+	return n.Unreached()
+}
+
+// Unreached lists the unconnected peers on which this node relies.
+func (n *Network) Unreached() []peer.ID {
 	return slices.DeleteFunc(peer.AddrInfosToIDs(n.anchors()), func(id peer.ID) bool { return id == n.ID() || n.inside(id) })
 }
 

@@ -248,9 +248,11 @@ type Hello struct {
 	// In a hub's request: its exclusions have changed, so a member should greet it again.
 	ExclusionsChanged bool `protobuf:"varint,9,opt,name=exclusions_changed,json=exclusionsChanged,proto3" json:"exclusions_changed,omitempty"`
 	// The sender has left a network and deleted its records, so the sender's members must not return them.
-	HasLeft       bool `protobuf:"varint,10,opt,name=has_left,json=hasLeft,proto3" json:"has_left,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HasLeft bool `protobuf:"varint,10,opt,name=has_left,json=hasLeft,proto3" json:"has_left,omitempty"`
+	// In a hub's response: it also publishes its exclusions as records, which outrank the list in this message.
+	SignsExclusions bool `protobuf:"varint,11,opt,name=signs_exclusions,json=signsExclusions,proto3" json:"signs_exclusions,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -353,14 +355,23 @@ func (x *Hello) GetHasLeft() bool {
 	return false
 }
 
+func (x *Hello) GetSignsExclusions() bool {
+	if x != nil {
+		return x.SignsExclusions
+	}
+	return false
+}
+
 // HubExclusion names records that a hub no longer forwards.
 type HubExclusion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The author's binary peer id.
 	Organisation []byte `protobuf:"bytes,1,opt,name=organisation,proto3" json:"organisation,omitempty"`
 	// The workload's pseudonym and topic; both are empty for a whole organisation.
-	Workload      string `protobuf:"bytes,2,opt,name=workload,proto3" json:"workload,omitempty"`
-	Topic         string `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
+	Workload string `protobuf:"bytes,2,opt,name=workload,proto3" json:"workload,omitempty"`
+	Topic    string `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Only in a record: the hub forwards them again.
+	Lifted        bool `protobuf:"varint,4,opt,name=lifted,proto3" json:"lifted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +427,13 @@ func (x *HubExclusion) GetTopic() string {
 	return ""
 }
 
+func (x *HubExclusion) GetLifted() bool {
+	if x != nil {
+		return x.Lifted
+	}
+	return false
+}
+
 var File_karasu_v1_community_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_community_proto_rawDesc = "" +
@@ -435,7 +453,7 @@ const file_karasu_v1_community_proto_rawDesc = "" +
 	"\x0eCommunityTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12$\n" +
 	"\rorganisations\x18\x02 \x01(\rR\rorganisations\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\rR\arecords\"\xc3\x02\n" +
+	"\arecords\x18\x03 \x01(\rR\arecords\"\xee\x02\n" +
 	"\x05Hello\x12\x16\n" +
 	"\x06joined\x18\x01 \x03(\tR\x06joined\x12\x1c\n" +
 	"\tinherited\x18\x02 \x03(\tR\tinherited\x12\x10\n" +
@@ -449,11 +467,13 @@ const file_karasu_v1_community_proto_rawDesc = "" +
 	"exclusions\x12-\n" +
 	"\x12exclusions_changed\x18\t \x01(\bR\x11exclusionsChanged\x12\x19\n" +
 	"\bhas_left\x18\n" +
-	" \x01(\bR\ahasLeft\"d\n" +
+	" \x01(\bR\ahasLeft\x12)\n" +
+	"\x10signs_exclusions\x18\v \x01(\bR\x0fsignsExclusions\"|\n" +
 	"\fHubExclusion\x12\"\n" +
 	"\forganisation\x18\x01 \x01(\fR\forganisation\x12\x1a\n" +
 	"\bworkload\x18\x02 \x01(\tR\bworkload\x12\x14\n" +
-	"\x05topic\x18\x03 \x01(\tR\x05topicB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x05topic\x18\x03 \x01(\tR\x05topic\x12\x16\n" +
+	"\x06lifted\x18\x04 \x01(\bR\x06liftedB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_community_proto_rawDescOnce sync.Once

@@ -275,9 +275,12 @@ type IgnoredEvidence struct {
 	// The id of the hub whose exclusion the node follows; empty for an entry of its own. An undo overrides it.
 	Hub string `protobuf:"bytes,8,opt,name=hub,proto3" json:"hub,omitempty"`
 	// This node is a hub, and tells its members of the entry.
-	Announced     bool `protobuf:"varint,9,opt,name=announced,proto3" json:"announced,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Announced bool `protobuf:"varint,9,opt,name=announced,proto3" json:"announced,omitempty"`
+	// The records came over a local network, without either owner's choice. They are kept, but not forwarded.
+	// The entry ends once the node shares a network with their author, or imports a file of theirs.
+	FormerNeighbour bool `protobuf:"varint,10,opt,name=former_neighbour,json=formerNeighbour,proto3" json:"former_neighbour,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *IgnoredEvidence) Reset() {
@@ -373,6 +376,13 @@ func (x *IgnoredEvidence) GetAnnounced() bool {
 	return false
 }
 
+func (x *IgnoredEvidence) GetFormerNeighbour() bool {
+	if x != nil {
+		return x.FormerNeighbour
+	}
+	return false
+}
+
 var File_karasu_v1_evidence_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_evidence_proto_rawDesc = "" +
@@ -392,7 +402,7 @@ const file_karasu_v1_evidence_proto_rawDesc = "" +
 	"\x04user\x18\x05 \x01(\tR\x04user\"|\n" +
 	"\x0eIgnoreResponse\x124\n" +
 	"\achanged\x18\x01 \x01(\v2\x1a.karasu.v1.IgnoredEvidenceR\achanged\x124\n" +
-	"\aignored\x18\x02 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\x97\x02\n" +
+	"\aignored\x18\x02 \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\aignored\"\xc2\x02\n" +
 	"\x0fIgnoredEvidence\x12'\n" +
 	"\x0forganisation_id\x18\x01 \x01(\tR\x0eorganisationId\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x1a\n" +
@@ -402,7 +412,9 @@ const file_karasu_v1_evidence_proto_rawDesc = "" +
 	"\arecords\x18\x06 \x01(\rR\arecords\x12\x12\n" +
 	"\x04user\x18\a \x01(\tR\x04user\x12\x10\n" +
 	"\x03hub\x18\b \x01(\tR\x03hub\x12\x1c\n" +
-	"\tannounced\x18\t \x01(\bR\tannounced2\x9e\x01\n" +
+	"\tannounced\x18\t \x01(\bR\tannounced\x12)\n" +
+	"\x10former_neighbour\x18\n" +
+	" \x01(\bR\x0fformerNeighbour2\x9e\x01\n" +
 	"\x0fEvidenceService\x12L\n" +
 	"\vListIgnored\x12\x1d.karasu.v1.ListIgnoredRequest\x1a\x1e.karasu.v1.ListIgnoredResponse\x12=\n" +
 	"\x06Ignore\x12\x18.karasu.v1.IgnoreRequest\x1a\x19.karasu.v1.IgnoreResponseB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"

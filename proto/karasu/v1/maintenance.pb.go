@@ -81,8 +81,10 @@ type ResumeSharingResponse struct {
 	Retracted *RetractShareResponse `protobuf:"bytes,5,opt,name=retracted,proto3" json:"retracted,omitempty"`
 	// Jobs found later need no approval.
 	FutureJobsApproved bool `protobuf:"varint,6,opt,name=future_jobs_approved,json=futureJobsApproved,proto3" json:"future_jobs_approved,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// What the node does not forward, including what it has recovered from peers.
+	Exclusions    []*IgnoredEvidence `protobuf:"bytes,7,rep,name=exclusions,proto3" json:"exclusions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResumeSharingResponse) Reset() {
@@ -155,6 +157,13 @@ func (x *ResumeSharingResponse) GetFutureJobsApproved() bool {
 		return x.FutureJobsApproved
 	}
 	return false
+}
+
+func (x *ResumeSharingResponse) GetExclusions() []*IgnoredEvidence {
+	if x != nil {
+		return x.Exclusions
+	}
+	return nil
 }
 
 type PruneRunsRequest struct {
@@ -278,16 +287,19 @@ var File_karasu_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1bkarasu/v1/maintenance.proto\x12\tkarasu.v1\x1a\x16karasu/v1/circle.proto\"/\n" +
+	"\x1bkarasu/v1/maintenance.proto\x12\tkarasu.v1\x1a\x16karasu/v1/circle.proto\x1a\x18karasu/v1/evidence.proto\"/\n" +
 	"\x14ResumeSharingRequest\x12\x17\n" +
-	"\adry_run\x18\x01 \x01(\bR\x06dryRun\"\xa0\x02\n" +
+	"\adry_run\x18\x01 \x01(\bR\x06dryRun\"\xdc\x02\n" +
 	"\x15ResumeSharingResponse\x12\x19\n" +
 	"\bwas_held\x18\x01 \x01(\bR\awasHeld\x12-\n" +
 	"\x12synchronised_peers\x18\x02 \x01(\rR\x11synchronisedPeers\x128\n" +
 	"\amembers\x18\x03 \x01(\v2\x1e.karasu.v1.ListMembersResponseR\amembers\x12\x12\n" +
 	"\x04jobs\x18\x04 \x03(\tR\x04jobs\x12=\n" +
 	"\tretracted\x18\x05 \x01(\v2\x1f.karasu.v1.RetractShareResponseR\tretracted\x120\n" +
-	"\x14future_jobs_approved\x18\x06 \x01(\bR\x12futureJobsApproved\"S\n" +
+	"\x14future_jobs_approved\x18\x06 \x01(\bR\x12futureJobsApproved\x12:\n" +
+	"\n" +
+	"exclusions\x18\a \x03(\v2\x1a.karasu.v1.IgnoredEvidenceR\n" +
+	"exclusions\"S\n" +
 	"\x10PruneRunsRequest\x12&\n" +
 	"\x0fmax_age_seconds\x18\x01 \x01(\x01R\rmaxAgeSeconds\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"\xcf\x01\n" +
@@ -323,20 +335,22 @@ var file_karasu_v1_maintenance_proto_goTypes = []any{
 	nil,                           // 4: karasu.v1.PruneRunsResponse.RunsEntry
 	(*ListMembersResponse)(nil),   // 5: karasu.v1.ListMembersResponse
 	(*RetractShareResponse)(nil),  // 6: karasu.v1.RetractShareResponse
+	(*IgnoredEvidence)(nil),       // 7: karasu.v1.IgnoredEvidence
 }
 var file_karasu_v1_maintenance_proto_depIdxs = []int32{
 	5, // 0: karasu.v1.ResumeSharingResponse.members:type_name -> karasu.v1.ListMembersResponse
 	6, // 1: karasu.v1.ResumeSharingResponse.retracted:type_name -> karasu.v1.RetractShareResponse
-	4, // 2: karasu.v1.PruneRunsResponse.runs:type_name -> karasu.v1.PruneRunsResponse.RunsEntry
-	0, // 3: karasu.v1.MaintenanceService.ResumeSharing:input_type -> karasu.v1.ResumeSharingRequest
-	2, // 4: karasu.v1.MaintenanceService.PruneRuns:input_type -> karasu.v1.PruneRunsRequest
-	1, // 5: karasu.v1.MaintenanceService.ResumeSharing:output_type -> karasu.v1.ResumeSharingResponse
-	3, // 6: karasu.v1.MaintenanceService.PruneRuns:output_type -> karasu.v1.PruneRunsResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	7, // 2: karasu.v1.ResumeSharingResponse.exclusions:type_name -> karasu.v1.IgnoredEvidence
+	4, // 3: karasu.v1.PruneRunsResponse.runs:type_name -> karasu.v1.PruneRunsResponse.RunsEntry
+	0, // 4: karasu.v1.MaintenanceService.ResumeSharing:input_type -> karasu.v1.ResumeSharingRequest
+	2, // 5: karasu.v1.MaintenanceService.PruneRuns:input_type -> karasu.v1.PruneRunsRequest
+	1, // 6: karasu.v1.MaintenanceService.ResumeSharing:output_type -> karasu.v1.ResumeSharingResponse
+	3, // 7: karasu.v1.MaintenanceService.PruneRuns:output_type -> karasu.v1.PruneRunsResponse
+	6, // [6:8] is the sub-list for method output_type
+	4, // [4:6] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_maintenance_proto_init() }
@@ -345,6 +359,7 @@ func file_karasu_v1_maintenance_proto_init() {
 		return
 	}
 	file_karasu_v1_circle_proto_init()
+	file_karasu_v1_evidence_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

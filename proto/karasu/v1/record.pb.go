@@ -48,6 +48,8 @@ const (
 	RecordKind_RECORD_KIND_DELEGATION RecordKind = 9
 	// body is a TrainingSpeeds.
 	RecordKind_RECORD_KIND_TRAINING_SPEEDS RecordKind = 10
+	// body is a HubExclusion: a hub's latest decision about one organisation or workload.
+	RecordKind_RECORD_KIND_EXCLUSION RecordKind = 11
 )
 
 // Enum value maps for RecordKind.
@@ -64,6 +66,7 @@ var (
 		8:  "RECORD_KIND_ANNOUNCEMENT",
 		9:  "RECORD_KIND_DELEGATION",
 		10: "RECORD_KIND_TRAINING_SPEEDS",
+		11: "RECORD_KIND_EXCLUSION",
 	}
 	RecordKind_value = map[string]int32{
 		"RECORD_KIND_UNSPECIFIED":     0,
@@ -77,6 +80,7 @@ var (
 		"RECORD_KIND_ANNOUNCEMENT":    8,
 		"RECORD_KIND_DELEGATION":      9,
 		"RECORD_KIND_TRAINING_SPEEDS": 10,
+		"RECORD_KIND_EXCLUSION":       11,
 	}
 )
 
@@ -921,7 +925,7 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\x06spread\x18\f \x01(\x01R\x06spread\x12\x1f\n" +
 	"\vnoise_scale\x18\r \x01(\x01R\n" +
 	"noiseScaleB\x0e\n" +
-	"\f_input_bytes*\xd0\x02\n" +
+	"\f_input_bytes*\xeb\x02\n" +
 	"\n" +
 	"RecordKind\x12\x1b\n" +
 	"\x17RECORD_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
@@ -935,7 +939,8 @@ const file_karasu_v1_record_proto_rawDesc = "" +
 	"\x18RECORD_KIND_ANNOUNCEMENT\x10\b\x12\x1a\n" +
 	"\x16RECORD_KIND_DELEGATION\x10\t\x12\x1f\n" +
 	"\x1bRECORD_KIND_TRAINING_SPEEDS\x10\n" +
-	"B;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"\x12\x19\n" +
+	"\x15RECORD_KIND_EXCLUSION\x10\vB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_record_proto_rawDescOnce sync.Once

@@ -125,7 +125,7 @@ func printIgnored(w *bytes.Buffer, ignored []*karasuv1.IgnoredEvidence) {
 			continue
 		}
 		forwarded := "yes"
-		if e.GetStopForwarding() {
+		if e.GetStopForwarding() || e.GetFormerNeighbour() {
 			forwarded = "no"
 		}
 		t.Add(report.TableName(report.Dash(e.GetOrganisation())), cmp.Or(report.Short(e.GetWorkload()), "all"),
@@ -135,6 +135,9 @@ func printIgnored(w *bytes.Buffer, ignored []*karasuv1.IgnoredEvidence) {
 	for _, e := range ignored {
 		if e.GetHub() != "" {
 			fmt.Fprintf(w, "Hub %s excludes %s. To override that: %s --undo\n", e.GetHub(), subjectOf(e), commandFor(e))
+		}
+		if e.GetFormerNeighbour() {
+			fmt.Fprintf(w, "The records of %s came over the local network, without either owner's choice. To use them: %s --undo\n", subjectOf(e), commandFor(e))
 		}
 	}
 }

@@ -24,8 +24,8 @@ type shareResumeCmd struct {
 // Help implements kong's interface for examples.
 func (shareResumeCmd) Help() string {
 	return `A restored daemon sends no records and admits no members until you run this command. It
-recovers the removals and retractions that connected peers know, also with --dry-run, and
-shows who would receive which jobs. Repeat any that are missing before you confirm.
+recovers the removals, exclusions and retractions that connected peers know, also with --dry-run,
+and shows who would receive which jobs. Repeat any that are missing before you confirm.
 
 Example:
 
@@ -65,7 +65,7 @@ func printReview(w *bytes.Buffer, m *karasuv1.ResumeSharingResponse) {
 	if n := m.GetSynchronisedPeers(); n > 0 {
 		fmt.Fprintf(w, "Synchronised with %s. Changes that reached none of them are missing below.\n", report.Counted(n, "peer"))
 	} else {
-		fmt.Fprintln(w, "Not synchronised with peers: removals and retractions made after the backup may be missing below.")
+		fmt.Fprintln(w, "Not synchronised with peers: removals, exclusions and retractions made after the backup may be missing below.")
 	}
 	var recipients, removed, unheard []string
 	if m.GetMembers().GetCircle() == "" {
@@ -90,6 +90,13 @@ func printReview(w *bytes.Buffer, m *karasuv1.ResumeSharingResponse) {
 		fmt.Fprintln(w, "  These members may know of later removals; a removed member does not learn of its own.")
 	}
 	list("removed members", removed)
+	var excluded []string
+	for _, e := range m.GetExclusions() {
+		excluded = append(excluded, strings.TrimSpace(cmp.Or(e.GetOrganisation(), e.GetOrganisationId())+" "+report.Short(e.GetWorkload())))
+	}
+	if len(excluded) > 0 {
+		list("exclusions", excluded)
+	}
 	list("jobs to publish", m.GetJobs())
 	list("retracted jobs", m.GetRetracted().GetJobs())
 	list("retracted topics", m.GetRetracted().GetTopics())

@@ -32,7 +32,8 @@ if your records last that long. Your runs are not deleted.
 spellings that remain published.
 
 Waits up to ten seconds for the connected peers, and names those that have stored all your
-retractions. Without --job or --topic, lists what is retracted and asks the peers again.
+retractions. If none has, a personal home's daemon keeps trying for up to a day. Without
+--job or --topic, lists what is retracted and asks the peers again.
 
 Examples:
 
@@ -62,7 +63,10 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	held := a.NoteHold()
-	usesOnlyFiles := m.GetUnconfirmedRetractions() > 0 && !c.JSON && hasOnlyExported(a)
+	var delivery string
+	if m.GetUnconfirmedRetractions() > 0 && !c.JSON {
+		delivery = explainDelivery(a, report.Counted(m.GetUnconfirmedRetractions(), "retraction"))
+	}
 	return c.Show(a, m, func(w *bytes.Buffer) {
 		switch {
 		case held:
@@ -78,13 +82,13 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 			if m.GetWithdrawn()+m.GetShared() == 0 {
 				fmt.Fprintln(w, "No published record had to change.")
 			}
-			printReceipts(w, m, usesOnlyFiles)
+			printReceipts(w, m, delivery)
 			fmt.Fprintf(w, "To resume publishing: karasu share retract %s --undo\n", c.what())
 		case c.Workload != "":
 			fmt.Fprintf(w, "%s withdrawn.\n", report.Counted(m.GetWithdrawn(), "record"))
-			printReceipts(w, m, usesOnlyFiles)
+			printReceipts(w, m, delivery)
 		default:
-			printReceipts(w, m, usesOnlyFiles)
+			printReceipts(w, m, delivery)
 		}
 		printSpellings(w, m.GetPublishedSpellings())
 		t := report.NewTable("RETRACTED", "NAME").KeepAll()
@@ -101,13 +105,22 @@ func (c shareRetractCmd) Run(a *cmdutil.App) error {
 	})
 }
 
-// hasOnlyExported reports whether the home has joined nothing, and its latest records have left only in files.
+// explainDelivery says how some retractions that no peer has confirmed will arrive.
+func explainDelivery(a *cmdutil.App, retractions string) string {
+	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+	hasNetwork := len(status.GetNetworks()) > 0
+	switch {
+	case hasNetwork && status.GetIdleExitSeconds() > 0:
+		return "No peer has confirmed " + retractions + ". The daemon keeps running and trying for up to a day, and karasu doctor names what is pending."
+	case err == nil && !hasNetwork && hasOnlyExported(a):
+		return "Your records were exported, so only a new file delivers the " + retractions + ". Send it to everyone who has the old one: karasu records export FILE"
+	}
+	return "No peer has confirmed " + retractions + ". Keep the daemon running until karasu status shows none pending."
+}
+
+// hasOnlyExported reports whether the home's latest records have left only in files.
 func hasOnlyExported(a *cmdutil.App) bool {
 	const examined = 1000
-	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
-	if err != nil || len(status.GetNetworks()) > 0 {
-		return false
-	}
 	log, err := cmdutil.Call(a, cmdutil.Daemon.ListAudit, &karasuv1.ListAuditRequest{Limit: examined})
 	wasSent := func(e *karasuv1.AuditEntry) bool { return e.GetVia() != "export" }
 	return err == nil && len(log.GetEntries()) > 0 && !slices.ContainsFunc(log.GetEntries(), wasSent)
@@ -137,8 +150,8 @@ func printSpellings(w *bytes.Buffer, topics []string) {
 	}
 }
 
-// printReceipts reports which peers have the retractions, and whether any retraction has reached no peer.
-func printReceipts(w *bytes.Buffer, m *karasuv1.RetractShareResponse, usesOnlyFiles bool) {
+// printReceipts reports which peers have the retractions, and the delivery of any that has reached no peer.
+func printReceipts(w *bytes.Buffer, m *karasuv1.RetractShareResponse, delivery string) {
 	if former := m.GetFormerNetworks(); len(former) > 0 {
 		fmt.Fprintf(w, "Note: %s.\n", report.Clean(report.Unreached(former)))
 	}
@@ -153,12 +166,11 @@ func printReceipts(w *bytes.Buffer, m *karasuv1.RetractShareResponse, usesOnlyFi
 	}
 	printPeers(w, "Confirmed by", confirmed)
 	printPeers(w, "Not confirmed by", unconfirmed)
-	switch n := m.GetUnconfirmedRetractions(); {
-	case n == 0:
-	case usesOnlyFiles:
-		fmt.Fprintf(w, "Your records were exported, so only a new file delivers the %s. Send it to everyone who has the old one: karasu records export FILE\n", report.Counted(n, "retraction"))
-	default:
-		fmt.Fprintf(w, "No peer has confirmed %s. Keep the daemon running until karasu status shows none pending.\n", report.Counted(n, "retraction"))
+	switch {
+	case delivery != "":
+		fmt.Fprintln(w, delivery)
+	case m.GetWithdrawn() > 0 && len(m.GetReceipts()) == 0:
+		fmt.Fprintln(w, "They had not left this home, so no confirmation is needed.")
 	}
 }
 
