@@ -77,6 +77,15 @@ func withoutFramework(algorithm, framework string) string {
 	return algorithm
 }
 
+// NormalAlgorithm returns one name for all built-in spellings of a label's algorithm. No alias changes it.
+func (l Label) NormalAlgorithm() string { return normalise(l).Algorithm }
+
+// NamesKnownProgram reports whether a label's algorithm is a well-known program, library or framework, in any spelling.
+func (l Label) NamesKnownProgram() bool {
+	name := l.NormalAlgorithm()
+	return isKnownProgram(name) || model.FrameworkNamed(name).Known()
+}
+
 func isKnownProgram(name string) bool {
 	return model.FrameworkOfProgram(name).Known() || libraries[name]
 }

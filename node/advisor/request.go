@@ -122,6 +122,10 @@ func (a *Advisor) normalizeFor(ctx context.Context, j jobs.Job, s *karasuv1.Sear
 		return r, err
 	}
 	described := proto.CloneOf(s.GetWorkload())
+	if isNewSearch := needJob && len(j.Runs) == 0; isNewSearch && described.GetInfrastructure() != "" {
+		// Prices need only the infrastructure. Without the other labels, the search stays private.
+		described.Framework, described.Algorithm = cmp.Or(described.GetFramework(), model.Unlabelled), cmp.Or(described.GetAlgorithm(), model.Unlabelled)
+	}
 	measured := j
 	if !needJob {
 		measured = j.AsLastMeasured(wire.ToLabels("", described))

@@ -22,7 +22,7 @@ var (
 	// queries change nothing that the log should show. Backup is a stream, and only the socket serves it.
 	queries = strings.Fields(`AdviseCheckpoint AnalyzeFleet AnalyzeJob Backup CompareCheckpoints DescribeTopic Diagnose FindMovedRows FollowCheckpoint
 		GetElasticJob GetExecution GetJob GetLogbook GetRecord GetSearch GetTuning Predict PreviewApproval PreviewShare Recommend
-		ResizeDefinition SimulateCheckpoints Status Sweep`)
+		DescribeSharing PreviewRetraction ResizeDefinition SimulateCheckpoints Status Sweep`)
 	// jobReports are what jobs send in the course of their work.
 	jobReports = strings.Fields(`AdoptJob AmendElasticJob AttachMetrics BeginRun ClaimTrial EndTrials FinishElasticJob FinishRun
 		ImportExecutions ImportRuns NextConfiguration PlanElasticJob ReportElastic ReportRun ReviewTrials SaveSetup SaveTrial`)

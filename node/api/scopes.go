@@ -99,6 +99,8 @@ var procedureScopes = map[string][]Scope{
 	rpc.AnalyzeServiceAnalyzeFleetProcedure:       {ScopeRead},
 	rpc.AnalyzeServiceAnalyzeJobProcedure:         {ScopeRead},
 	rpc.ApprovalServicePreviewApprovalProcedure:   {ScopeRead},
+	rpc.ApprovalServicePreviewRetractionProcedure: {ScopeRead},
+	rpc.ApprovalServiceDescribeSharingProcedure:   {ScopeRead},
 
 	rpc.TuneServiceUpdateTuningProcedure:           {ScopeAdmin, ScopeUser},
 	rpc.KarasuServiceDeleteRunsProcedure:           {ScopeAdmin, ScopeUser},

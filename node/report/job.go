@@ -48,14 +48,20 @@ func WhyUnpublished(job, operatorJob, state string, reasons []string) string {
 		return reasons[0] + "; to publish it, " + AskOperatorToApprove(operatorJob)
 	case operatorJob != "" && state == "unapproved":
 		return "to publish it, " + AskOperatorToApprove(operatorJob)
-	case state == "retracted":
-		return "you retracted it; to undo that: karasu share retract --undo --job " + terminal.ShellWord(job)
 	case len(reasons) > 0:
 		return reasons[0]
 	case state == "unapproved":
 		return "it awaits your approval: karasu share approve --job " + terminal.ShellWord(job)
 	}
 	return ""
+}
+
+// UndoCommand returns the command that ends a retraction.
+func UndoCommand(r *karasuv1.Retraction) string {
+	if r.GetJob() == "" {
+		return "karasu share retract --undo --topic " + terminal.ShellWord(r.GetTopic())
+	}
+	return "karasu share retract --undo --job " + terminal.ShellWord(r.GetJob())
 }
 
 // LabelCommand returns the command that labels a job's runs, with placeholders for the labels.

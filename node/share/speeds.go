@@ -37,10 +37,10 @@ type SpeedSource interface {
 
 // trainingSpeeds produces one record of speed curves per topic.
 func (p *Publisher) trainingSpeeds(ctx context.Context, in *input) (drafts []Draft, withheld []Withheld, err error) {
-	if p.Speeds == nil {
+	if in.speeds == nil {
 		return nil, nil, nil
 	}
-	curves, err := p.Speeds.Curves(ctx)
+	curves, err := in.speeds.Curves(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -47,7 +47,7 @@ func (j TrainedJob) family() string {
 // CPU). It also returns the topics that are fully or partly withheld. It fails only if the training jobs
 // cannot be read.
 func (p *Publisher) throughputs(ctx context.Context, in *input) ([]Draft, []Withheld, error) {
-	policy, source := in.policy, p.Training
+	policy, source := in.policy, in.training
 	if source == nil {
 		return nil, nil, nil
 	}

@@ -174,6 +174,7 @@ def many_searches(home: Home, rng: random.Random, searches: int) -> None:
                     "runtimeSeconds": (200 + 6000 / nodes) * rng.lognormvariate(0, 0.1),
                 }
                 home.call("KarasuService/ReportRun", run)
+        home.run("share approve --yes")  # the algorithms are invented
         home.settle()
     time_lists_of_searches(home)
 

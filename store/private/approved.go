@@ -127,7 +127,7 @@ func (d *DB) changeApprovals(ctx context.Context, a Approvals, change func(*kv.T
 func validApproval(key []byte) bool { return len(key) <= 1+model.MaxName && utf8.Valid(key) }
 
 // Unapproved returns the names of the jobs that have automatically named runs and no approval, and
-// of those that an upgrade, an unfinished change or a missing consent holds back. Nothing may be published of them. Call it after reading the
+// of those that an upgrade or an unfinished change holds back. Nothing may be published of them. Call it after reading the
 // data to publish, so that it covers jobs imported in between.
 func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 	approved, err := d.Approvals(ctx)
@@ -139,16 +139,10 @@ func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 		out[record.GetJob()] = true
 		out[cmp.Or(record.GetPendingMove().GetToJob(), record.GetJob())] = true
 	}
-	entries := d.table.matching(Filter{})
-	for _, e := range entries {
-		if approved.AwaitsConsent(e.names.Topic()) {
-			out[e.names.Job] = true
-		}
-	}
 	if approved.All && len(approved.Suspended) == 0 {
 		return out, nil
 	}
-	workloads, err := d.describe(ctx, slices.DeleteFunc(entries, func(e *workloadEntry) bool {
+	workloads, err := d.describe(ctx, slices.DeleteFunc(d.table.matching(Filter{}), func(e *workloadEntry) bool {
 		stats := e.stats.Load()
 		return stats != nil && !stats.AutoNamed && len(approved.Suspended) == 0
 	}))

@@ -302,6 +302,10 @@ func liveWithShortages(t *testing.T, random *rand.Rand) {
 	if counted := status.Tuning.Savings; slices.ContainsFunc(list.Runs, isRefusal) || len(list.Runs) != len(tried)+completed || counted.Runs != completed || counted.Failures > 0 {
 		t.Errorf("after %d trials and %d nights, the home has %+v and counts %+v", len(tried), completed, list.Runs, counted)
 	}
+	var approval struct{ Doubts []any }
+	if u.query(&approval, "share", "approve", "--job", "bert", "--yes"); len(approval.Doubts) > 0 { // no peer has published that name
+		t.Errorf("the job's runs were in doubt: %v", approval.Doubts)
+	}
 	if preview := u.must("share", "preview", "--json"); !strings.Contains(preview, result) || failedRuns.MatchString(preview) {
 		t.Errorf("the job's record is missing or has a failure:\n%s", preview)
 	}

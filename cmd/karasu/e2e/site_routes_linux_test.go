@@ -77,7 +77,7 @@ var (
 const deniedToUsers = `AdoptJob AnalyzeFleet AnalyzeJob ApplyRules AdviseCheckpoint CompareCheckpoints SimulateCheckpoints FollowCheckpoint
 	PlanElasticJob AmendElasticJob GetElasticJob ListElasticJobs ReportElastic FinishElasticJob ListPeers ResetPeers Diagnose ListMembers
 	ChangeMembers AnnounceOrganisation ReloadDelegation RetractShare PreviewShare ListAudit ListRecords GetRecord Backup PreviewApproval
-	ApproveJobs RevokeApproval ExportRecords ImportRecords ListIgnored Ignore ListFamilySpeeds CreateInvitation
+	DescribeSharing PreviewRetraction ApproveJobs RevokeApproval ExportRecords ImportRecords ListIgnored Ignore ListFamilySpeeds CreateInvitation
 	ListInvitations RevokeInvitation ApplyCircle ResumeSharing PruneRuns PublishPending ListJobSharing CreateToken ListTokens RevokeToken
 	BeginDeparture CancelDeparture`
 

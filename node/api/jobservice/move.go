@@ -19,15 +19,15 @@ import (
 )
 
 // move renames or relabels a job, after checking all that could refuse it. It tells the response what that has done to the sizes.
-func (s Service) move(ctx context.Context, j stored, newName string, from, wanted *karasuv1.JobLabels, res *karasuv1.UpdateJobResponse) error {
-	m, err := s.planSizes(j, newName, from, withAssumedLabels(j, from, wanted))
+func (s Service) move(ctx context.Context, j stored, newName string, from *karasuv1.JobLabels, r *karasuv1.UpdateJobRequest, res *karasuv1.UpdateJobResponse) error {
+	m, err := s.planSizes(j, newName, from, withAssumedLabels(j, from, r.GetLabels()))
 	if err != nil {
 		return err
 	}
 	if newName == j.name && proto.Size(m.GetTo()) == 0 && m.GetNamedMachineType() == "" {
 		return nil
 	}
-	if needsReview(j, m) {
+	if r.GetAwaitApproval() || needsReview(j, m) {
 		m.Doubt = model.Doubt{Reason: model.DoubtAdoptedLabels}.Key()
 	}
 	if err := cmp.Or(s.checkName(ctx, j.name, newName), checkIdle(j), checkFitsHost(j, m), checkStaysApart(j, m)); err != nil {

@@ -82,6 +82,8 @@ func checkOneChange(r *karasuv1.UpdateJobRequest) error {
 		return api.Invalid("ask for one change: a name and labels, a new or an earlier version, undoing one, restoring labels, or another current workload")
 	case r.GetSinceUnixMillis() != 0 && !r.GetNewVersion():
 		return api.Invalid("only a new version can have a start")
+	case r.GetAwaitApproval() && proto.Size(r.GetLabels()) == 0:
+		return api.Invalid("only new labels can await approval")
 	}
 	return nil
 }
@@ -97,7 +99,7 @@ func (s Service) update(ctx context.Context, j stored, newName string, r *karasu
 	case len(part.Runs) == 0 && !onlyRenames:
 		return api.Invalid("job %q has no such workload; karasu jobs show lists them", j.name)
 	case isMove(r):
-		return s.move(ctx, j, newName, labelsOf(part, w), r.GetLabels(), res)
+		return s.move(ctx, j, newName, labelsOf(part, w), r, res)
 	case r.GetNewVersion():
 		return s.beginVersion(ctx, part, w, r.GetSinceUnixMillis())
 	case r.GetUndoVersion():

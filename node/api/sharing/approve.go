@@ -20,11 +20,11 @@ import (
 // PreviewApproval lists the pending jobs and what approving them would publish. With
 // ApproveJobs and RevokeApproval it implements karasuv1connect.ApprovalServiceHandler.
 func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[karasuv1.PreviewApprovalRequest]) (*connect.Response[karasuv1.PreviewApprovalResponse], error) {
-	approved, err := s.private.Approvals(ctx)
+	selected, err := s.approvableJobs(ctx, req.Msg.GetJobs())
 	if err != nil {
 		return nil, err
 	}
-	selected, err := s.approvableJobs(ctx, req.Msg.GetJobs())
+	approved, err := s.private.Approvals(ctx) // second, because listing the jobs may find a topic that needs consent
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,18 @@ func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[kara
 	}
 	slices.Sort(out.Topics)
 	out.Topics = slices.Compact(out.Topics)
-	if out.Preview, err = s.Preview(ctx, share.Trial{}, out.Jobs...); err != nil {
+	source, preview, err := s.preview(ctx, share.Trial{}, supposition{approved: out.GetJobs()})
+	if err != nil {
+		return nil, err
+	}
+	if out.Preview, err = s.previewMessage(source, preview); err != nil {
+		return nil, err
+	}
+	// The revisions of other jobs go on waiting for their batch.
+	isUnaffected := func(r share.PreviewedRecord) bool {
+		return r.Replaces != nil && r.Draft.Job() != "" && !slices.Contains(out.GetJobs(), r.Draft.Job())
+	}
+	if out.Changes, err = s.changesIn(source, preview, isUnaffected); err != nil {
 		return nil, err
 	}
 	out.AssumedTopics = shownTopics(out.GetPreview(), approved)
@@ -81,8 +92,8 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 		return nil, api.Invalid("name the jobs to approve; PreviewApproval lists the pending ones")
 	}
 	approve := func(ctx context.Context, a private.Approvals) error {
-		for _, f := range doubts {
-			s.publisher.Expedite(f.workload.Job)
+		for _, job := range slices.Concat(add.Jobs, namedByUser) {
+			s.publisher.Expedite(job)
 		}
 		if err := s.approveRuns(ctx, doubts); err != nil {
 			return err
@@ -97,7 +108,7 @@ func (s *Service) ApproveJobs(ctx context.Context, req *connect.Request[karasuv1
 	return connect.NewResponse(&karasuv1.ApproveJobsResponse{Pending: pending}), nil
 }
 
-// RevokeApproval makes jobs pending again and retracts their records. For a job with assumed labels, that applies to all jobs that have them.
+// RevokeApproval makes jobs pending again and retracts their records. For a job whose topic needs consent, that applies to all jobs of the topic.
 func (s *Service) RevokeApproval(ctx context.Context, req *connect.Request[karasuv1.RevokeApprovalRequest]) (*connect.Response[karasuv1.RevokeApprovalResponse], error) {
 	approved, err := s.private.Approvals(ctx)
 	if err != nil {
@@ -150,9 +161,19 @@ func (s *Service) changeApprovals(ctx context.Context, change func(context.Conte
 		s.RefreshSoon()
 		return nil, fmt.Errorf("the change is stored, but updating the published records failed and will be retried: %w", err)
 	}
-	pending, err := s.private.Unapproved(ctx)
+	all, err := s.private.Workloads(ctx)
 	if err != nil {
 		return nil, err
+	}
+	gate, err := s.approvalGate(ctx, all, nil)
+	if err != nil {
+		return nil, err
+	}
+	pending := map[string]bool{}
+	for _, w := range all {
+		if gate.holds(w.Workload) {
+			pending[w.Workload.Job] = true
+		}
 	}
 	doubts, err := s.findingsOf(ctx)
 	for _, f := range doubts.open() {
@@ -161,12 +182,13 @@ func (s *Service) changeApprovals(ctx context.Context, change func(context.Conte
 	return slices.Sorted(maps.Keys(pending)), err
 }
 
-// approvable is a job that was named automatically, that is doubtful, that has assumed labels, or that an upgrade holds back.
+// approvable is a job that was named automatically, that is doubtful, whose topic needs consent, or that an upgrade holds back.
 type approvable struct {
-	topics    []string
-	assumed   []model.Topic
-	autoNamed bool
-	findings  findings
+	topics []string
+	// needConsent are those of the topics that need it, whether or not they have it.
+	needConsent []model.Topic
+	autoNamed   bool
+	findings    findings
 }
 
 func (j approvable) isPending(name string, approved private.Approvals) bool {
@@ -184,18 +206,18 @@ func (s *Service) approvableJobs(ctx context.Context, names []string) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	approvals, err := s.private.Approvals(ctx)
+	approvals, err := s.approvalsFor(ctx, workloads)
 	if err != nil {
 		return nil, err
 	}
 	all := make(map[string]approvable)
 	for _, w := range workloads {
 		name, topic := w.Workload.Job, w.Workload.Topic()
-		if w.AutoNamed || approvals.HeldByUpgrade(name) || private.IsAssumed(topic) {
+		if w.AutoNamed || approvals.HeldByUpgrade(name) || approvals.NeedsConsent(topic) {
 			job := all[name]
 			job.topics = append(job.topics, topic.String())
-			if private.IsAssumed(topic) {
-				job.assumed = append(job.assumed, topic)
+			if approvals.NeedsConsent(topic) {
+				job.needConsent = append(job.needConsent, topic)
 			}
 			job.autoNamed = job.autoNamed || w.AutoNamed
 			all[name] = job

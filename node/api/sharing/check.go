@@ -51,7 +51,11 @@ func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.
 		return nil, err
 	}
 	for _, w := range workloads {
-		checked, _, err := c.checkStored(ctx, w.Workload)
+		stored, counted, err := c.runsOf(ctx, w.Workload)
+		if err != nil {
+			return nil, err
+		}
+		checked, err := c.checkStored(ctx, stored, counted)
 		if err != nil {
 			return nil, err
 		}
@@ -82,24 +86,20 @@ func (c Checker) runsOf(ctx context.Context, w model.Workload) (stored, counted 
 	return c.judge.Stored(ctx, w)
 }
 
-// checkStored judges a stored workload, and returns the runs that count.
-func (c Checker) checkStored(ctx context.Context, w model.Workload) (v Verdict, counted []model.Run, _ error) {
-	stored, counted, err := c.runsOf(ctx, w)
-	if err != nil {
-		return v, nil, err
-	}
-	v = c.check(ctx, counted)
+// checkStored judges a workload by the results of [Checker.runsOf].
+func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (Verdict, error) {
+	v := c.check(ctx, counted)
 	if len(v.Doubts) > 0 || len(counted) == len(stored) {
-		return v, counted, nil
+		return v, nil
 	}
-	trials := slices.DeleteFunc(stored, func(r model.Run) bool { return !r.Trial })
+	trials := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return !r.Trial })
 	verdicts, err := c.judge.Verdicts(ctx, trials)
 	for i, why := range verdicts {
 		if why == history.TooSlow && len(v.Doubts) == 0 {
 			v.Doubts = doubt.OfSlowTrial(&trials[i], counted)
 		}
 	}
-	return v, counted, err
+	return v, err
 }
 
 // check judges the runs of one workload by the curve that would be published of them.

@@ -191,7 +191,7 @@ func TestARevisionIsFittedOnce(t *testing.T) {
 	if summary, _ := h.published("job"); len(summary.GetConfigurations()) != 2 {
 		t.Errorf("the publisher has fitted the job again: %v", summary)
 	}
-	source := must(h.source(t.Context()))
+	source := must(h.source(t.Context(), supposition{}))
 	h.store(l.steps[9:])
 	if slices.ContainsFunc(source.workloads, func(w share.SourceWorkload) bool { return source.Curve(w) != nil }) {
 		t.Error("the publisher would take the curve of an earlier revision")

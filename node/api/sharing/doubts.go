@@ -88,12 +88,12 @@ func (s *Service) findingsIn(ctx context.Context, workloads []private.WorkloadCo
 }
 
 // IsHeld reports whether a workload is kept from a site's other users: its job is retracted, its user is
-// ignored, its topic lacks consent, or it has a doubt that has not been dismissed.
+// ignored, its assumed labels lack consent, or it has a doubt that has not been dismissed.
 func (s *Service) IsHeld(ctx context.Context, w private.WorkloadCount) (bool, error) {
 	if job := w.Workload.Job; s.retracted.job(job) || s.ignores(users.Of(job)) {
 		return true, nil
 	}
-	if awaits, err := s.awaitsConsent(ctx, w.Workload.Topic()); awaits || err != nil {
+	if awaits, err := s.hasUnseenLabels(ctx, w.Workload.Topic()); awaits || err != nil {
 		return awaits, err
 	}
 	all, err := s.findingsIn(ctx, []private.WorkloadCount{w})

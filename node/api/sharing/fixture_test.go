@@ -107,6 +107,8 @@ type step struct {
 	isDisregarded bool
 	// beginsCheck marks the first trial of a check that is still pending.
 	beginsVersion, beginsCheck bool
+	// hasConsent is true if the user agrees to publish the name of the run's algorithm.
+	hasConsent bool
 }
 
 // life builds a job whose runtime follows Amdahl's law. It runs once a day.
@@ -114,6 +116,7 @@ type life struct {
 	workload         model.Workload
 	serial, parallel float64
 	steps            []*step
+	hasConsent       bool
 }
 
 // baseline is the number of nodes that a tuned job has without Karasu.
@@ -124,7 +127,7 @@ func (l *life) run(nodes int) *step {
 		Workload: l.workload, Configuration: model.Configuration{MachineType: machineType, ScaleOut: nodes}, Outcome: model.OK,
 		RuntimeSeconds: l.serial + l.parallel/float64(nodes), Start: time.Date(2026, 1, 1+len(l.steps), 2, 0, 0, 0, time.UTC),
 		Origin: fmt.Sprintf("test/%s/%d", l.workload.Job, len(l.steps)),
-	}}
+	}, hasConsent: l.hasConsent}
 	l.steps = append(l.steps, s)
 	return s
 }
@@ -166,6 +169,9 @@ func tuned(verdict string) func(*step) {
 // store adds some runs of one job, and replaces its ledger with their entries.
 func (h *home) store(steps []*step) {
 	status := &karasuv1.TuningStatus{Job: steps[0].Workload.Job, Baseline: &karasuv1.Configuration{MachineType: machineType, ScaleOut: baseline}}
+	if steps[0].hasConsent {
+		must(0, h.db.Consent(h.Context(), []model.Topic{steps[0].Workload.Topic()}))
+	}
 	var runs []model.Run
 	for _, s := range steps {
 		if s.beginsVersion {

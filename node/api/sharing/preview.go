@@ -19,14 +19,28 @@ import (
 // Preview lists published and withheld records under a policy; the zero trial is the
 // policy as configured. The named jobs are treated as approved.
 func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...string) (*karasuv1.PreviewShareResponse, error) {
-	source, err := s.source(ctx, approved...)
+	source, preview, err := s.preview(ctx, trial, supposition{approved: approved})
 	if err != nil {
 		return nil, err
+	}
+	return s.previewMessage(source, preview)
+}
+
+// preview runs the code that publishes, but stores no record.
+func (s *Service) preview(ctx context.Context, trial share.Trial, supposed supposition) (*runSource, *share.Preview, error) {
+	source, err := s.source(ctx, supposed)
+	if err != nil {
+		return nil, nil, err
+	}
+	if r := supposed.retractions; r != nil {
+		training := trainingSource{s, r.job}
+		trial.Retractions = &share.Retractions{Topic: r.topic, Training: training, Speeds: training}
 	}
 	preview, err := s.publisher.Preview(ctx, source, trial)
-	if err != nil {
-		return nil, err
-	}
+	return source, preview, err
+}
+
+func (s *Service) previewMessage(source *runSource, preview *share.Preview) (_ *karasuv1.PreviewShareResponse, err error) {
 	out := &karasuv1.PreviewShareResponse{Policy: wirePolicy(preview.Policy), PrivateJobNames: make(map[string]string)}
 	out.AcceleratorsUndecided = s.AcceleratorsUndecided()
 	out.Methods = preview.Policy.Methods()
@@ -64,8 +78,8 @@ func (s *Service) Preview(ctx context.Context, trial share.Trial, approved ...st
 		})
 	}
 	for _, r := range preview.Orphaned {
-		p := previewed(r, true)
-		if err := decodeBody(p, r); err != nil {
+		p, err := decodePublished(r)
+		if err != nil {
 			return nil, err
 		}
 		out.Records = append(out.Records, p)
@@ -91,6 +105,10 @@ func decodePreviewed(r share.PreviewedRecord) (*karasuv1.PreviewedRecord, error)
 	return p, decodeBody(p, r.Record)
 }
 
+func decodePublished(r *commons.Record) (*karasuv1.PreviewedRecord, error) {
+	return decodePreviewed(share.PreviewedRecord{Record: r, Shared: true})
+}
+
 func previewed(r *commons.Record, shared bool) *karasuv1.PreviewedRecord {
 	return &karasuv1.PreviewedRecord{Record: r.Wire(), Bytes: uint32(len(r.Envelope)), Shared: shared}
 }
@@ -111,8 +129,8 @@ func (s *Service) otherRecords(preview *share.Preview) ([]*karasuv1.PreviewedRec
 		} else if err != nil {
 			return nil, err
 		}
-		p := previewed(r, true)
-		if err := decodeBody(p, r); err != nil {
+		p, err := decodePublished(r)
+		if err != nil {
 			return nil, err
 		}
 		out, announced = append(out, p), cmp.Or(p.GetAnnouncement(), announced)

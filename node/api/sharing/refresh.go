@@ -222,7 +222,7 @@ func (s *Service) update(ctx context.Context, source *runSource, trigger share.T
 
 // reloadSource returns the source, and gives up the recovered studies that it outdates. The caller holds s.refreshing.
 func (s *Service) reloadSource(ctx context.Context) (*runSource, error) {
-	source, err := s.source(ctx)
+	source, err := s.source(ctx, supposition{})
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +231,7 @@ func (s *Service) reloadSource(ctx context.Context) (*runSource, error) {
 	}
 	isOutdated := func(w share.Withheld) bool { return w.Reason == reasonRecovered && !s.isRecovered(w.Workload) }
 	if slices.ContainsFunc(source.withheld, isOutdated) {
-		return s.source(ctx)
+		return s.source(ctx, supposition{})
 	}
 	return source, nil
 }

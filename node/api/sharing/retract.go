@@ -15,7 +15,6 @@ import (
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
-	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -25,11 +24,6 @@ type retracted struct {
 	now atomic.Pointer[retractedState]
 	// loading keeps an older state from replacing a newer one.
 	loading sync.Mutex
-}
-
-type retractedState struct {
-	jobs     map[string]bool
-	patterns []exchange.Pattern
 }
 
 // load takes over what the private store says.
@@ -56,21 +50,9 @@ func (r *retracted) load(ctx context.Context, db *private.DB) error {
 	return nil
 }
 
-// topic says whether nothing of a topic may leave.
-func (r *retracted) topic(t model.Topic) bool {
-	return slices.ContainsFunc(r.now.Load().patterns, func(p exchange.Pattern) bool { return p.Match(t) })
-}
-
-// job says whether nothing of a job may leave. A retraction covers the jobs split from its name.
-func (r *retracted) job(name string) bool {
-	jobs, name := r.now.Load().jobs, model.NormalizeName(name)
-	return jobs[name] || jobs[naming.SharedName(name)]
-}
-
-// covers reports whether a workload's job is retracted, or its topic if it states one.
-func (r *retracted) covers(w model.Workload) bool {
-	return r.job(w.Job) || w.Topic() != (model.Topic{}) && r.topic(w.Topic())
-}
+func (r *retracted) topic(t model.Topic) bool     { return r.now.Load().topic(t) }
+func (r *retracted) job(name string) bool         { return r.now.Load().job(name) }
+func (r *retracted) covers(w model.Workload) bool { return r.now.Load().covers(w) }
 
 // Retractions returns a test for the workloads whose job or topic is retracted.
 func (s *Service) Retractions(ctx context.Context) (func(model.Workload) bool, error) {

@@ -22,6 +22,7 @@ type review struct {
 	Verdict
 	// Counted is when the runs that count were started.
 	Counted period
+	Namers  namers
 }
 
 // period is the earliest and the latest start of some runs. It is zero if there are none.
@@ -87,11 +88,15 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 		latest.review = r
 		return r, nil
 	}
-	checked, counted, err := s.checkStored(ctx, w.Workload)
+	stored, counted, err := s.runsOf(ctx, w.Workload)
 	if err != nil {
 		return review{}, err
 	}
-	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), Verdict: checked}
+	checked, err := s.checkStored(ctx, stored, counted)
+	if err != nil {
+		return review{}, err
+	}
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), Namers: namersOf(stored), Verdict: checked}
 	latest.review = r
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)

@@ -129,10 +129,11 @@ func New(ctx context.Context, o Options) (*Service, error) {
 		return nil, err
 	}
 	policy.Overrides = append([]share.Override{{Match: s.retracted.topic, Mode: share.Off, Retraction: true}}, policy.Overrides...)
+	training := trainingSource{s, s.retracted.job}
 	s.publisher = &share.Publisher{
 		Signer: o.Signer, Organisation: o.Config.Organisation, Policy: policy, Cache: o.Private.DB, Ledger: ledger,
 		Pseudonyms: share.NewPseudonymizer(secret).Inheriting(o.Private.InheritedPseudonym).Declaring(o.Catalog).Respelling(o.Private.FirstSizes),
-		Lookup:     o.Lookup, Stages: stageSource{o.Private.DB}, Training: trainingSource{s}, Speeds: trainingSource{s},
+		Lookup:     o.Lookup, Stages: stageSource{o.Private.DB}, Training: training, Speeds: training,
 		Quota: &share.Quota{
 			Records: exchange.DefaultRecordsPerAuthor, Bytes: exchange.DefaultBytesPerAuthor, Topics: exchange.DefaultTopicsPerAuthor,
 			Held: func(match func(model.Topic) bool) []commons.Held {

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,12 +17,13 @@ import (
 )
 
 const (
-	reasonRetracted  = "you retracted the job"
-	reasonUnapproved = "not approved yet; see karasu share approve"
-	reasonUpgraded   = "an upgrade changed what it would publish; see karasu share approve"
-	reasonOpenStudy  = "its study has not ended; resume it, or run karasu search stop"
-	reasonRecovered  = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
-	reasonUnnamed    = "this personal home publishes nothing until you run karasu join"
+	reasonRetracted      = "you retracted the job"
+	reasonRetractedTopic = "you retracted its topic"
+	reasonUnapproved     = "not approved yet; see karasu share approve"
+	reasonUpgraded       = "an upgrade changed what it would publish; see karasu share approve"
+	reasonOpenStudy      = "its study has not ended; resume it, or run karasu search stop"
+	reasonRecovered      = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
+	reasonUnnamed        = "this personal home publishes nothing until you run karasu join"
 )
 
 func reasonUnlabelled(job string) string {
@@ -58,14 +60,16 @@ type runSource struct {
 	kept map[string][]model.Run
 }
 
-// source omits retracted, ignored and unapproved jobs, doubtful runs, and then what exceeds a user's allowance.
-// A preview may treat further jobs as approved.
-func (s *Service) source(ctx context.Context, approved ...string) (*runSource, error) {
-	return s.sourceResuming(ctx, "", approved)
+// supposition is a decision that a preview treats as made. The zero value is none.
+type supposition struct {
+	// approved are some jobs, which also have the consent to their topics.
+	approved []string
+	// retractions, if set, replace the stored ones.
+	retractions *retractedState
 }
 
-// sourceResuming is [Service.source] for a preview that also treats a job as no longer retracted; "" is none.
-func (s *Service) sourceResuming(ctx context.Context, resumed string, approved []string) (*runSource, error) {
+// source omits retracted, ignored and unapproved jobs, doubtful runs, and then what exceeds a user's allowance.
+func (s *Service) source(ctx context.Context, supposed supposition) (*runSource, error) {
 	all, err := s.private.Workloads(ctx)
 	if err != nil {
 		return nil, err
@@ -73,16 +77,10 @@ func (s *Service) sourceResuming(ctx context.Context, resumed string, approved [
 	if err := s.retracted.load(ctx, s.private); err != nil { // a retraction may have followed runs to a listed job
 		return nil, err
 	}
-	unapproved, err := s.private.Unapproved(ctx) // second, so that it covers every listed job
+	retractions := cmp.Or(supposed.retractions, s.retracted.now.Load())
+	gate, err := s.approvalGate(ctx, all, supposed.approved)
 	if err != nil {
 		return nil, err
-	}
-	approvals, err := s.private.Approvals(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, job := range approved {
-		delete(unapproved, job)
 	}
 	out := &runSource{service: s, stored: all, workloads: make([]share.SourceWorkload, 0, len(all)), isWithheld: map[string]bool{}, kept: map[string][]model.Run{}}
 	if out.findings, err = s.findingsIn(ctx, all); err != nil {
@@ -90,7 +88,7 @@ func (s *Service) sourceResuming(ctx context.Context, resumed string, approved [
 	}
 	open, published := map[string]findings{}, s.newPublishedCurves()
 	for _, f := range out.findings.open() {
-		if id := f.workload.Identity(); !slices.Contains(approved, f.workload.Job) {
+		if id := f.workload.Identity(); !slices.Contains(supposed.approved, f.workload.Job) {
 			open[id] = append(open[id], f)
 		}
 	}
@@ -106,15 +104,17 @@ func (s *Service) sourceResuming(ctx context.Context, resumed string, approved [
 			return nil, err
 		}
 		switch {
-		case s.retracted.job(w.Job) && w.Job != resumed:
+		case retractions.job(w.Job):
 			out.withhold(w, reasonRetracted)
 		case !w.Topic().IsLabelled():
 			out.withhold(w, reasonUnlabelled(w.Job))
+		case retractions.topic(w.Topic()):
+			out.withhold(w, reasonRetractedTopic)
 		case s.ignores(users.Of(w.Job)):
 			out.withhold(w, reasonIgnored)
-		case unapproved[w.Job] && approvals.HeldByUpgrade(w.Job):
+		case gate.holds(w) && gate.HeldByUpgrade(w.Job):
 			out.withhold(w, reasonUpgraded)
-		case unapproved[w.Job]:
+		case gate.holds(w):
 			out.withhold(w, reasonUnapproved)
 		case wouldEraseStudy:
 			out.withhold(w, reasonRecovered)

@@ -21,7 +21,10 @@ const maxPeerSummaries = 32
 
 // trainingSource lists the training jobs of the node that have finished, but for those
 // that the user took back. It implements share.TrainingSource and share.SpeedSource.
-type trainingSource struct{ *Service }
+type trainingSource struct {
+	*Service
+	isRetracted func(job string) bool
+}
 
 func (s trainingSource) Trained(ctx context.Context) ([]share.TrainedJob, error) {
 	if err := ctx.Err(); err != nil {
@@ -48,7 +51,7 @@ func (s trainingSource) jobs() []elastic.Summary {
 		if f.WithoutAddedGPUs != nil && !s.publisher.Policy.Accelerators { // an upgrade publishes nothing more
 			f.Summary = *f.WithoutAddedGPUs
 		}
-		if f.Summary.Reports > 0 && !s.retracted.job(f.State.Job.ID) {
+		if f.Summary.Reports > 0 && !s.isRetracted(f.State.Job.ID) {
 			jobs = append(jobs, f.Summary)
 		}
 	}

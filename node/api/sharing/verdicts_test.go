@@ -141,7 +141,7 @@ var lives = map[history.Verdict]func(*life){
 
 func newLife(job string, seed uint64, build func(*life)) *life {
 	random := rand.New(rand.NewPCG(seed, 80))
-	l := &life{workload: model.Workload{Infrastructure: "aws-ec2", Framework: "mpi", Algorithm: job, Job: job}}
+	l := &life{workload: model.Workload{Infrastructure: "aws-ec2", Framework: "mpi", Algorithm: job, Job: job}, hasConsent: true}
 	l.parallel = 3000 + 6000*random.Float64()
 	l.serial = l.parallel * (0.02 + 0.08*random.Float64())
 	build(l)

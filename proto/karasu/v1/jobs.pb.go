@@ -522,7 +522,9 @@ type UpdateJobRequest struct {
 	// The version with this number becomes the current one again.
 	UseVersion uint32 `protobuf:"varint,10,opt,name=use_version,json=useVersion,proto3" json:"use_version,omitempty"`
 	// What an exported table states of the job, which need not exist. It is sent before the table's runs.
-	Exported      *ExportedJob `protobuf:"bytes,11,opt,name=exported,proto3" json:"exported,omitempty"`
+	Exported *ExportedJob `protobuf:"bytes,11,opt,name=exported,proto3" json:"exported,omitempty"`
+	// With labels: the job awaits approval under its new topic, even if it would otherwise be published.
+	AwaitApproval bool `protobuf:"varint,12,opt,name=await_approval,json=awaitApproval,proto3" json:"await_approval,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -632,6 +634,13 @@ func (x *UpdateJobRequest) GetExported() *ExportedJob {
 		return x.Exported
 	}
 	return nil
+}
+
+func (x *UpdateJobRequest) GetAwaitApproval() bool {
+	if x != nil {
+		return x.AwaitApproval
+	}
+	return false
 }
 
 type ExportedJob struct {
@@ -1120,7 +1129,7 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\x11start_unix_millis\x18\x02 \x01(\x01R\x0fstartUnixMillis\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04runs\x18\x04 \x01(\rR\x04runs\x12\x18\n" +
-	"\acurrent\x18\x05 \x01(\bR\acurrent\"\xa7\x03\n" +
+	"\acurrent\x18\x05 \x01(\bR\acurrent\"\xce\x03\n" +
 	"\x10UpdateJobRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x120\n" +
 	"\bworkload\x18\x02 \x01(\v2\x14.karasu.v1.JobLabelsR\bworkload\x12\x12\n" +
@@ -1135,7 +1144,8 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\vuse_version\x18\n" +
 	" \x01(\rR\n" +
 	"useVersion\x122\n" +
-	"\bexported\x18\v \x01(\v2\x16.karasu.v1.ExportedJobR\bexported\"c\n" +
+	"\bexported\x18\v \x01(\v2\x16.karasu.v1.ExportedJobR\bexported\x12%\n" +
+	"\x0eawait_approval\x18\f \x01(\bR\rawaitApproval\"c\n" +
 	"\vExportedJob\x12\x1c\n" +
 	"\tretracted\x18\x01 \x01(\bR\tretracted\x126\n" +
 	"\bversions\x18\x02 \x03(\v2\x1a.karasu.v1.ExportedVersionR\bversions\"\xb6\x02\n" +

@@ -134,6 +134,8 @@ type MeasuredCurve struct {
 	EfficientNodes uint32  `protobuf:"varint,9,opt,name=efficient_nodes,json=efficientNodes,proto3" json:"efficient_nodes,omitempty"`
 	Efficiency     float64 `protobuf:"fixed64,10,opt,name=efficiency,proto3" json:"efficiency,omitempty"`
 	MinEfficiency  float64 `protobuf:"fixed64,11,opt,name=min_efficiency,json=minEfficiency,proto3" json:"min_efficiency,omitempty"`
+	// The input was published only as a power of two.
+	InputIsRounded bool `protobuf:"varint,12,opt,name=input_is_rounded,json=inputIsRounded,proto3" json:"input_is_rounded,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -243,6 +245,13 @@ func (x *MeasuredCurve) GetMinEfficiency() float64 {
 		return x.MinEfficiency
 	}
 	return 0
+}
+
+func (x *MeasuredCurve) GetInputIsRounded() bool {
+	if x != nil {
+		return x.InputIsRounded
+	}
+	return false
 }
 
 // ScalingSize is one size of a Scaling.
@@ -371,7 +380,7 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"\x0emin_efficiency\x18\x03 \x01(\x01R\rminEfficiency\x12!\n" +
 	"\fchosen_nodes\x18\x04 \x01(\rR\vchosenNodes\x12-\n" +
 	"\x12peer_organisations\x18\x05 \x01(\rR\x11peerOrganisations\x12A\n" +
-	"\x0fmeasured_curves\x18\x06 \x03(\v2\x18.karasu.v1.MeasuredCurveR\x0emeasuredCurves\"\x88\x03\n" +
+	"\x0fmeasured_curves\x18\x06 \x03(\v2\x18.karasu.v1.MeasuredCurveR\x0emeasuredCurves\"\xb2\x03\n" +
 	"\rMeasuredCurve\x12\"\n" +
 	"\forganisation\x18\x01 \x01(\tR\forganisation\x12'\n" +
 	"\x0forganisation_id\x18\x02 \x01(\tR\x0eorganisationId\x12\x14\n" +
@@ -387,7 +396,8 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"efficiency\x18\n" +
 	" \x01(\x01R\n" +
 	"efficiency\x12%\n" +
-	"\x0emin_efficiency\x18\v \x01(\x01R\rminEfficiency\"\xe6\x02\n" +
+	"\x0emin_efficiency\x18\v \x01(\x01R\rminEfficiency\x12(\n" +
+	"\x10input_is_rounded\x18\f \x01(\bR\x0einputIsRounded\"\xe6\x02\n" +
 	"\vScalingSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12'\n" +

@@ -48,6 +48,18 @@ func IsRecognised(algorithm string) bool {
 		slices.ContainsFunc(libraryMarks, func(m [2]string) bool { return m[1] == algorithm }))
 }
 
+// PublicAlgorithms returns the algorithms that logs can show, and those that are suggested for rules. One may repeat.
+func PublicAlgorithms() []string {
+	names := slices.AppendSeq([]string{AlgorithmSort, AlgorithmIcebergMerge}, maps.Values(libraryClasses))
+	for _, m := range libraryMarks {
+		names = append(names, m[1])
+	}
+	for _, a := range algorithms {
+		names = append(names, a.algorithm)
+	}
+	return names
+}
+
 // LibraryAlgorithm returns the algorithm that a call stack or a description shows, or "". Of nested
 // ones it is the outermost: gradient boosting calls random forests.
 func LibraryAlgorithm(text string) (algorithm string) {

@@ -103,6 +103,18 @@ func (d *daemon) publish(ctx context.Context) error {
 	return err
 }
 
+// consent agrees to publish the names of the programs that the node has searched, as its user does when a search asks.
+// Like that question, it dismisses no doubt.
+func (d *daemon) consent(ctx context.Context) error {
+	approvals := client.Service(d.conn, karasuv1connect.NewApprovalServiceClient)
+	res, err := approvals.PreviewApproval(ctx, connect.NewRequest(&karasuv1.PreviewApprovalRequest{}))
+	if err != nil || len(res.Msg.GetAssumedTopics()) == 0 || len(res.Msg.GetDoubts()) > 0 {
+		return err
+	}
+	_, err = approvals.ApproveJobs(ctx, connect.NewRequest(&karasuv1.ApproveJobsRequest{Jobs: res.Msg.GetJobs(), AssumedTopics: res.Msg.GetAssumedTopics()}))
+	return err
+}
+
 // export publishes what is pending, and returns the envelopes of the node's own records.
 func (d *daemon) export(ctx context.Context) ([][]byte, error) {
 	if err := d.publish(ctx); err != nil {

@@ -56,6 +56,9 @@ func (s *searchers) addMember(ctx context.Context) error {
 			return err
 		}
 		return job.search(ctx, d, "", runsToItsEnd, func(*billedSearch) error {
+			if err := d.consent(ctx); err != nil {
+				return err
+			}
 			records, err := d.export(ctx)
 			if err != nil {
 				return err

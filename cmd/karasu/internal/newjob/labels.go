@@ -70,7 +70,9 @@ func inferLabels(a *cmdutil.App, w *karasuv1.Workload, launcher *wrapper.Launche
 			return nil, err
 		}
 		missing = append(missing, clauses...)
-		assumed = append(assumed, label.flag+" "+report.Clean(*label.value))
+		if *label.value != model.Unlabelled {
+			assumed = append(assumed, label.flag+" "+report.Clean(*label.value))
+		}
 	}
 	if len(missing) > 0 {
 		return nil, &cmdutil.UsageError{Err: missing}
@@ -126,7 +128,8 @@ func topicsOfOwnRuns(a *cmdutil.App) (topics []knownTopic, err error) {
 }
 
 // framework returns the only one under which the algorithm is known. If there is none, it is the one that the
-// name implies, else MPI for a Slurm job, and Spark for a job without a command.
+// name implies, else MPI for a Slurm job, and Spark for a job without a command. A job without an
+// algorithm needs none.
 func framework(topics []knownTopic, algorithm string, launcher *wrapper.Launcher) (string, error) {
 	found := map[string]bool{}
 	for _, t := range topics {
@@ -146,6 +149,8 @@ func framework(topics []knownTopic, algorithm string, launcher *wrapper.Launcher
 		return spark, nil
 	case launcher.Slurm:
 		return mpi, nil
+	case algorithm == model.Unlabelled:
+		return model.Unlabelled, nil
 	}
 	return "", missingFlagsError{"name the job's framework with --framework, such as spark or mpi"}
 }

@@ -75,6 +75,13 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	w := s.GetWorkload()
 	isPlainProgram := w.GetInfrastructure()+w.GetFramework()+w.GetAlgorithm() == "" && !launcher.Spark && !namesMachines(s, launcher)
 	needsNoLabels := needsNoPrices(s) && !namesMachines(s, launcher)
+	if isPlainProgram && !statesGoal(s) {
+		return cmdutil.Usagef("state a goal, such as --efficiency 70%%, --target 20m or --objective runtime; " +
+			"for the lowest cost in dollars, name the job's machines with --infrastructure and --machine-types")
+	}
+	if !needsNoLabels { // prices depend only on the machines
+		w.Algorithm = cmp.Or(w.GetAlgorithm(), model.Unlabelled)
+	}
 	assumed, err := inferLabels(a, w, launcher)
 	_, lacksFlags := errors.AsType[missingFlagsError](err)
 	lacksLabels := lacksFlags || w.GetInfrastructure() == model.Unlabelled
@@ -85,9 +92,6 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	case needsNoLabels && (lacksLabels || runsOnNoCluster), hasUnknownMachines:
 		searchWithoutLabels(a, s, launcher)
 		return nil
-	case lacksFlags && isPlainProgram && !statesGoal(s):
-		return cmdutil.Usagef("state a goal, such as --efficiency 70%%, --target 20m or --objective runtime; " +
-			"for the lowest cost in dollars, name its program with --algorithm, and add --framework, --infrastructure and --machine-types")
 	case lacksFlags && lacksMachineType:
 		err = fmt.Errorf("%w; if the infrastructure has several machine types, also name the job's with --machine-types", err)
 	}
@@ -95,6 +99,9 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		return fmt.Errorf("%w; the goals --efficiency, --target and --objective runtime need no labels", err)
 	}
 	noteAssumed(a, assumed)
+	if err == nil && w.GetAlgorithm() == model.Unlabelled {
+		a.Note("the search has no --algorithm, so it stays private")
+	}
 	return err
 }
 

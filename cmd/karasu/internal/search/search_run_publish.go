@@ -6,7 +6,6 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	sharecmd "github.com/karasu-project/karasu/cmd/karasu/internal/share"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
@@ -47,10 +46,9 @@ func (c searchRunCmd) askToPublish(a *cmdutil.App) (publication, error) {
 	return p, err
 }
 
-// offerToPublish asks for the consent that a search with assumed labels awaits. p may be nil.
-func (c searchRunCmd) offerToPublish(a *cmdutil.App, state *karasuv1.SearchState, p *publication) error {
-	isAssumed := state.GetSettings().GetWorkload().GetInfrastructure() == catalog.Hosts
-	if c.JSON || !isAssumed || p == nil || p.State != "unapproved" {
+// offerToPublish asks for the consent that a search's labels may await. p may be nil.
+func (c searchRunCmd) offerToPublish(a *cmdutil.App, p *publication) error {
+	if c.JSON || p == nil || p.State != "unapproved" {
 		return nil
 	}
 	return sharecmd.OfferToPublish(a, c.Job)

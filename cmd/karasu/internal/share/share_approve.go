@@ -28,9 +28,10 @@ type shareApproveCmd struct {
 func (shareApproveCmd) Help() string {
 	return `Jobs from logs or karasu run that match no rule stay private until approved. So does
 any job whose runs, sizes or labels an upgrade changes, and any whose runs are in doubt, such as
-one with a flat curve. A program that you have named with --algorithm alone needs one approval,
-which covers all of its jobs. This command shows every record that would be published and asks for
-confirmation. Job names are never published, and the sharing policy still applies.
+one with a flat curve. A program needs one approval for all of its jobs if Karasu has assumed its
+other labels, or if a search has named it and no peer publishes that name. This command shows every
+record that would be published and asks for confirmation. Job names are never published, and the
+sharing policy still applies.
 
 Examples:
 

@@ -15,7 +15,7 @@ import (
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
-// OfferToPublish shows a person in a terminal what a job with assumed labels would publish, and asks for consent.
+// OfferToPublish shows a person in a terminal what a job whose topic awaits consent would publish, and asks for it.
 // It asks only if the job lacks nothing else. Anything that needs a closer look is left to karasu share approve.
 func OfferToPublish(a *cmdutil.App, job string) error {
 	input, isFile := a.Stdin.(*os.File)
@@ -28,7 +28,8 @@ func OfferToPublish(a *cmdutil.App, job string) error {
 		return err
 	}
 	res, err := client.PreviewApproval(a.Ctx, connect.NewRequest(&karasuv1.PreviewApprovalRequest{Jobs: []string{job}}))
-	if mayNotApprove := connect.CodeOf(err) == connect.CodePermissionDenied; mayNotApprove {
+	mayNotApprove, lacksLabels := connect.CodeOf(err) == connect.CodePermissionDenied, connect.CodeOf(err) == connect.CodeInvalidArgument
+	if mayNotApprove || lacksLabels {
 		return nil
 	}
 	if err != nil {
