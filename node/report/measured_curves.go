@@ -27,7 +27,7 @@ func MeasuredCurvesHeading(curves []*karasuv1.MeasuredCurve) string {
 	return fmt.Sprintf("The largest sizes that were measured as at least %s efficient, %s", Percent(curves[0].GetMinEfficiency()), input)
 }
 
-// MeasuredCurve returns a line such as "acme: 16 nodes of 56 cores at 93% (sizes 1 to 56, input 16 MiB)".
+// MeasuredCurve returns a line such as "acme: 16 nodes of 56 cores at 93% (sizes 1 to 56, input about 17 MB)".
 func MeasuredCurve(c *karasuv1.MeasuredCurve) string {
 	size := sizeOnCurve(c) + " at " + Percent(c.GetEfficiency())
 	if c.GetEfficientNodes() == c.GetSmallestNodes() {
@@ -35,9 +35,17 @@ func MeasuredCurve(c *karasuv1.MeasuredCurve) string {
 	}
 	input := ""
 	if c.GetInputBytes() > 0 {
-		input = ", input " + Size(c.GetInputBytes())
+		input = ", input " + MeasuredInput(c)
 	}
 	return fmt.Sprintf("%s: %s (sizes %d to %d%s)", TableName(Dash(c.GetOrganisation())), size, c.GetSmallestNodes(), c.GetLargestNodes(), input)
+}
+
+// MeasuredInput returns a curve's input, which must be known, as precisely as it was published.
+func MeasuredInput(c *karasuv1.MeasuredCurve) string {
+	if c.GetInputIsRounded() {
+		return "about " + Size(c.GetInputBytes())
+	}
+	return Size(c.GetInputBytes())
 }
 
 func sizeOnCurve(c *karasuv1.MeasuredCurve) string {

@@ -28,6 +28,9 @@ type member struct {
 	nodes       []int
 	// wrong members report runtimes that rise with the number of nodes.
 	wrong bool
+	// inputBytes is published as a power of two, unless exactSizes is true.
+	inputBytes float64
+	exactSizes bool
 }
 
 var allNodes = []int{1, 2, 4, 8, 16, 32, 64, 128, 256}
@@ -44,7 +47,7 @@ func (m member) runs(t testing.TB) (runs []model.Run) {
 			seconds = level * math.Sqrt(float64(n))
 		}
 		runs = append(runs, model.Run{
-			Workload:      model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm, Job: m.name},
+			Workload:      model.Workload{Infrastructure: topic.Infrastructure, Framework: topic.Framework, Algorithm: topic.Algorithm, Job: m.name, InputBytes: m.inputBytes},
 			Configuration: model.Configuration{MachineType: "standard", ScaleOut: n}, Outcome: model.OK, RuntimeSeconds: seconds * math.Exp(0.03*random.NormFloat64()),
 		})
 	}
@@ -60,7 +63,7 @@ func (m member) envelopes(t testing.TB) (out [][]byte) {
 	lookup := func(string, string) (model.Resources, bool, bool) {
 		return model.Resources{VCPUs: 16, MemoryGiB: 64}, true, true
 	}
-	policy, today := share.Policy{Mode: share.Summaries, MinimumRuns: 3}, time.Now().UTC().Truncate(24*time.Hour)
+	policy, today := share.Policy{Mode: share.Summaries, MinimumRuns: 3, ExactSizes: m.exactSizes}, time.Now().UTC().Truncate(24*time.Hour)
 	drafts, _ := share.Prepare(slices.Repeat(m.runs(t), 3), policy, share.NewPseudonymizer([]byte(m.name)), lookup)
 	for _, d := range drafts {
 		r, err := signer.Seal(&karasuv1.Record{
@@ -181,7 +184,7 @@ func TestBrowserWithThreeContributors(t *testing.T) {
 func thousandMembers() (members []member) {
 	for i := range 1000 {
 		name, first := fmt.Sprintf("Institute %03d", i), i%(len(allNodes)-3)
-		members = append(members, member{name, fmt.Sprintf("site-%d/mpi/gromacs", i%100), allNodes[first : first+4], i%50 == 7})
+		members = append(members, member{name: name, topic: fmt.Sprintf("site-%d/mpi/gromacs", i%100), nodes: allNodes[first : first+4], wrong: i%50 == 7})
 		if i < 400 {
 			members = append(members, member{name: name, topic: fmt.Sprintf("aws-ec2/mpi/solver-%.0f", math.Pow(float64(i)/400, 2)*80), nodes: allNodes[:3]})
 		}

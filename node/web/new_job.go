@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"connectrpc.com/connect"
+
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -13,7 +15,7 @@ import (
 // ProgramMenu returns the programs that a new job can run.
 func (v *topicView) ProgramMenu() (menu []choice) {
 	for _, p := range v.GetPrograms() {
-		menu = append(menu, choice{p.GetName(), p.GetName(), p.GetName() == v.Query.Get("program")})
+		menu = append(menu, choice{p.GetName(), p.GetName(), p.GetName() == v.program})
 	}
 	return menu
 }
@@ -46,10 +48,37 @@ func hasSelection(menu []choice) bool {
 	return slices.ContainsFunc(menu, func(c choice) bool { return c.Selected })
 }
 
-// chosenJob reads the menus. It accepts only what they offer, or a stored topic, as the links of older releases
-// have it: asking subscribes to the topic, which peers see, and a link from elsewhere must not choose it freely.
+// presentName returns the page's name for a program or a topic in any spelling, or "" if it is not one of the page's.
+// A program is named by its most common spelling, which changes as partners come and go.
+func (s *site) presentName(ctx context.Context, v *topicView, spelled string) (string, error) {
+	names := slices.Clone(v.GetTopics())
+	for _, p := range v.GetPrograms() {
+		names = append(names, p.GetName())
+	}
+	if slices.Contains(names, spelled) {
+		return spelled, nil
+	}
+	named, err := call(ctx, s.commons.DescribeTopic, &karasuv1.DescribeTopicRequest{Topic: spelled})
+	if isMalformed := connect.CodeOf(err) == connect.CodeInvalidArgument; isMalformed {
+		return "", nil
+	}
+	if err != nil || len(named.GetPrograms()) != 1 {
+		return "", err
+	}
+	name := named.GetPrograms()[0].GetName()
+	if namesTopic := !strings.HasPrefix(named.GetPattern(), "*/"); namesTopic {
+		name = named.GetTopics()[0]
+	}
+	if !slices.Contains(names, name) {
+		return "", nil
+	}
+	return name, nil
+}
+
+// chosenJob reads the menus. It accepts only what they offer, or a stored topic: asking subscribes to the topic, which
+// peers see, and a link from elsewhere must not choose it freely.
 func (v *topicView) chosenJob() (*karasuv1.SearchSettings, error) {
-	name, machines := v.Query.Get("program"), v.MachineMenu()
+	name, machines := v.program, v.MachineMenu()
 	infrastructure, machineType, hasType := strings.Cut(v.Query.Get("on"), "/")
 	if hasSelection(v.ProgramMenu()) && hasSelection(slices.Concat(machines.Own, machines.Others)) {
 		name = infrastructure + "/" + name
@@ -86,7 +115,10 @@ type newJobAnswer struct {
 	Absolute bool
 }
 
-func (s *site) recommendNewJob(ctx context.Context, v *topicView) (*newJobAnswer, error) {
+func (s *site) recommendNewJob(ctx context.Context, v *topicView) (_ *newJobAnswer, err error) {
+	if v.program, err = s.presentName(ctx, v, v.Query.Get("program")); err != nil {
+		return nil, err
+	}
 	settings, err := v.newJobSettings()
 	if err != nil {
 		return nil, err

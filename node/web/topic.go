@@ -15,6 +15,8 @@ type topicView struct {
 	Form    *form
 	// Answer is nil until the form is sent without a problem.
 	Answer *newJobAnswer
+	// program is the result of [site.presentName] for the one that the form has sent.
+	program string
 }
 
 func (s *site) topic(ctx context.Context, r request) (*page, error) {

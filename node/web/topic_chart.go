@@ -64,7 +64,10 @@ func alignedPoints(curve *karasuv1.TopicCurve, title string, pooled []chart.Poin
 			value = duration(p.GetRuntimeSeconds())
 		}
 		tip := fmt.Sprintf("%s\n%s: %s", title, sizeOf(report.TableName(curve.GetMachineType()), p.GetNodes()), value)
-		if curve.GetInputBytes() > 0 {
+		switch published := curve.GetMeasured(); {
+		case published.GetInputBytes() > 0:
+			tip += "\n" + report.MeasuredInput(published) + " input"
+		case curve.GetInputBytes() > 0: // the user's private runs
 			tip += "\n" + report.Size(curve.GetInputBytes()) + " input"
 		}
 		points = append(points, chart.Point{X: p.GetVcpus(), Y: p.GetRelativeRuntime() * math.Exp(shift), Tip: tip})

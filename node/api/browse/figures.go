@@ -89,7 +89,7 @@ func nearestCurves(contributions []*contribution, p *program, inputBytes float64
 	var jobs []search.Support
 	for _, c := range contributions {
 		for _, s := range c.summaries {
-			if p.topics[shortName(s.Topic)] {
+			if _, isOfProgram := p.topics[shortName(s.Topic)]; isOfProgram {
 				jobs = append(jobs, search.Support{Organisation: c.name, Owner: c.id.String(), Summary: s})
 			}
 		}

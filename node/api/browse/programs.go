@@ -14,7 +14,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/node/advisor"
-	"github.com/karasu-project/karasu/node/network/exchange"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/commons"
 )
@@ -28,7 +27,8 @@ type program struct {
 	label         labels.Label
 	organisations map[peer.ID]bool
 	workloads     map[workload]bool
-	topics        map[string]bool
+	// topics is keyed by their short names.
+	topics map[string]model.Topic
 }
 
 func newProgram(records []commons.Held) *program {
@@ -36,11 +36,11 @@ func newProgram(records []commons.Held) *program {
 		topic  model.Topic
 		author peer.ID
 	}
-	p := &program{organisations: map[peer.ID]bool{}, workloads: map[workload]bool{}, topics: map[string]bool{}}
+	p := &program{organisations: map[peer.ID]bool{}, workloads: map[workload]bool{}, topics: map[string]model.Topic{}}
 	votes, counted := labels.Votes{}, map[ballot]bool{}
 	for i := range records {
 		h := &records[i]
-		p.organisations[h.Author], p.workloads[workloadOf(h)], p.topics[shortName(h.Topic)] = true, true, true
+		p.organisations[h.Author], p.workloads[workloadOf(h)], p.topics[shortName(h.Topic)] = true, true, h.Topic
 		if b := (ballot{h.Topic, h.Author}); !counted[b] {
 			counted[b] = true
 			votes[labels.Of(h.Topic)]++
@@ -127,14 +127,16 @@ func (t Topics) ListPrograms(ctx context.Context, req *connect.Request[karasuv1.
 	return connect.NewResponse(out), nil
 }
 
+// matchesFilter reports whether one of a program's topics contains a text, or is selected by it as in [Topics.DescribeTopic].
 func (t Topics) matchesFilter(p *program, filter string) bool {
-	for topic := range p.topics {
-		if strings.Contains(topic, filter) {
+	pattern, err := parseSelector(filter)
+	selects := t.matcher(pattern)
+	for name, topic := range p.topics {
+		if strings.Contains(name, filter) || err == nil && selects(topic) {
 			return true
 		}
 	}
-	pattern, err := parseSelector(filter)
-	return err == nil && pattern.Infrastructure == exchange.Wildcard && t.Labels.Selects(queryOf(pattern), p.label)
+	return false
 }
 
 func (p *program) describe(self peer.ID) *karasuv1.KnownProgram {

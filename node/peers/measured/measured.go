@@ -33,7 +33,8 @@ func Describe(s *model.Summary, points []model.Point, minEfficiency float64) *ka
 	first, last := points[0], points[len(points)-1]
 	out := &karasuv1.MeasuredCurve{
 		Vcpus: first.Resources.VCPUs, Gpus: uint32(first.Resources.Accelerators), InputBytes: s.InputBytes(), MinEfficiency: minEfficiency,
-		SmallestNodes: uint32(first.Configuration.ScaleOut), LargestNodes: uint32(last.Configuration.ScaleOut),
+		InputIsRounded: s.ExactInputBytes == 0 && s.InputSizeLog2 > 0,
+		SmallestNodes:  uint32(first.Configuration.ScaleOut), LargestNodes: uint32(last.Configuration.ScaleOut),
 	}
 	for _, p := range points {
 		growth := float64(p.Configuration.ScaleOut) / float64(first.Configuration.ScaleOut)
