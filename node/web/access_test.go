@@ -52,7 +52,7 @@ func TestBrowserReachesEveryPageByKeyboard(t *testing.T) {
 	for name, page := range map[string]string{
 		"job": "job" + named + "&deadline=30", "logged-job": "job?name=nightly-orders", "doubtful-job": "job?name=weak", "search": "search?name=solver",
 		"period": "jobs?since=2025-03-02&by=user", "answer": "topic?name=sql&program=spark/sql&on=aws-ec2&input=200GB", "training-job": "training-job" + named,
-		"shared-job": "shared-job" + named, "labels": "shared-job?name=table", "confirmation": "approve?name=weak",
+		"shared-job": "shared-job" + named, "labels": "shared-job?name=table", "confirmation": "approve?name=weak", "retraction": "retract" + named,
 		"record": "record?id=" + call(t, d.api.ListRecords, &karasuv1.ListRecordsRequest{Topic: "aws-ec2/*/*"}).GetRecords()[0].GetId(),
 	} {
 		pages[name] = page

@@ -213,7 +213,7 @@ func (d *daemon) testSharing(t *testing.T, b *browser) {
 	for _, step := range []struct {
 		controls []string
 		state    string
-	}{{[]string{"Review and approve", "Publish 1 job"}, "published"}, {[]string{"Retract"}, "retracted"}, {[]string{"Review and resume", "Publish 1 job"}, "published"}} {
+	}{{[]string{"Review and approve", "Publish 1 job"}, "published"}, {[]string{"Retract", "Retract 1 job"}, "retracted"}, {[]string{"Review and resume", "Publish 1 job"}, "published"}} {
 		b.follow(step.controls...)
 		b.see("#state", step.state)
 		stored := strings.Contains(call(t, d.api.ListRecords, &karasuv1.ListRecordsRequest{Usable: true}).String(), pseudonym)

@@ -5,7 +5,9 @@ import (
 	"io"
 	"net/http"
 	"net/http/cookiejar"
+	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -169,4 +171,11 @@ func (s session) fetch(t testing.TB, page, form string, headers ...string) (stat
 	_, body, _ = strings.Cut(string(raw), "</style>")
 	body, _, _ = strings.Cut(body, "<script")
 	return res.StatusCode, body
+}
+
+// seen returns the field with which a page's form states what its user has seen.
+func (s session) seen(t testing.TB, page string) string {
+	t.Helper()
+	_, body := s.fetch(t, page, "")
+	return "seen=" + url.QueryEscape(regexp.MustCompile(`name="seen" value="(.*?)"`).FindStringSubmatch(body)[1])
 }

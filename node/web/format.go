@@ -33,6 +33,7 @@ func formats() template.FuncMap {
 		"names": report.FirstNames, "pool": report.PoolText, "gpuNote": report.GPUComparisonNote, "gpuCost": report.GPUCost, "times": report.Times, "judged": report.ContributorVerdict, "short": report.Short, "chance": report.Chance,
 		"title": report.Title, "spendingCaveat": report.SpendingCaveat, "reservations": report.Reservations, "spent": report.Spent, "spendRuns": report.SpendRuns,
 		"measuredCurve": report.MeasuredCurve, "measuredHeading": report.MeasuredCurvesHeading,
+		"state": stateName, "undoCommand": report.UndoCommand,
 		"advice": adviceLabel,
 		"share":  func(v *float64) string { return report.Optional(v, report.Percent) },
 		"topic":  report.TopicTitle,

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -11,16 +10,17 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// Nothing is published from a job's own page. Approving and resuming both lead to a confirmation that shows the
-// records, and whose form is valid only for what it has shown.
+// No record changes from a job's own page. Approving, resuming and retracting lead to a confirmation that shows the
+// daemon's list of changes, and whose form is valid only for what it has shown.
 
-// confirmation is what approving some jobs, or resuming one, would publish.
+// confirmation is what approving some jobs, or resuming or retracting one, would change.
 type confirmation struct {
-	paged[*karasuv1.PreviewedRecord]
+	// Sent and Withdrawn are turned by one pager, which is that of the longer list.
+	Sent, Withdrawn paged[*karasuv1.ChangedRecord]
+	Pager           pager
 	// Job is set if the user has asked about one job.
 	Job string
 	// Jobs is empty if there is nothing to confirm.
@@ -28,11 +28,12 @@ type confirmation struct {
 	// AssumedTopics are those of the Topics whose later jobs the approval covers too.
 	AssumedTopics []string
 	Doubts        []*karasuv1.Doubt
-	// Resumes is true if the job is retracted.
-	Resumes bool
-	IsHeld  bool
+	// Resumes is the retraction that would end, or nil.
+	Resumes  *karasuv1.Retraction
+	Retracts bool
+	IsHeld   bool
 
-	records []*karasuv1.PreviewedRecord
+	changes *karasuv1.RecordChanges
 	// retractions is the site's count at the time of the preview.
 	retractions uint64
 }
@@ -46,14 +47,31 @@ func (c *confirmation) Names() string {
 	return b.String()
 }
 
-// State identifies what the user agrees to. It leaves out the records' figures, since later revisions are published too.
+// State identifies what the user agrees to. It leaves out the records' figures, since later revisions are published too,
+// and the records of other jobs, which are published in any case.
 func (c *confirmation) State() string {
-	var findings []string
+	var shown []string
 	for _, d := range c.Doubts {
-		findings = append(findings, d.GetJob()+" "+d.GetKind()+" "+d.GetReason())
+		shown = append(shown, d.GetJob()+" "+d.GetKind()+" "+d.GetReason())
 	}
-	slices.Sort(findings)
-	return digest(fmt.Sprintf("%t %d %q %q %q %q", c.Resumes, c.retractions, c.Jobs, c.Topics, c.AssumedTopics, findings))
+	for _, sent := range c.changes.GetSent() {
+		if _, isOfJobs := slices.BinarySearch(c.Jobs, sent.GetJob()); isOfJobs {
+			shown = append(shown, sent.GetRecord().GetRecord().GetKey())
+		}
+	}
+	slices.Sort(shown)
+	return digest(fmt.Sprintf("%t %q %q %d %q %q %q %q", c.Retracts, c.Resumes.GetJob(), c.Resumes.GetTopic(), c.retractions, c.Jobs, c.Topics, c.AssumedTopics, shown))
+}
+
+// page is frozen, so that the user agrees to exactly what was shown.
+func (c *confirmation) page(r request, title, template string) (*page, error) {
+	sent, sentErr := paginate(r.query, c.changes.GetSent())
+	withdrawn, err := paginate(r.query, c.changes.GetWithdrawn())
+	c.Sent, c.Withdrawn, c.Pager, c.IsHeld = sent, withdrawn, sent.Pager, r.status.GetSharingHeld()
+	if withdrawn.Pager.Total > sent.Pager.Total {
+		c.Pager = withdrawn.Pager
+	}
+	return &page{Title: title, template: template, view: c, Frozen: true}, cmp.Or(sentErr, err)
 }
 
 // Back returns the page that the user has come from.
@@ -71,10 +89,14 @@ func (s *site) confirmationOfJob(ctx context.Context, name string) (*confirmatio
 		return nil, err
 	}
 	c := &confirmation{}
-	switch j.GetState() {
-	case stateRetracted:
-		c = &confirmation{Jobs: []string{j.GetJob()}, Topics: j.GetTopics(), Resumes: true, records: unpublished(j.GetRecords())}
-	case stateUnapproved:
+	switch resumable := j.GetResumable(); {
+	case resumable != nil:
+		res, err := call(ctx, s.approval.PreviewRetraction, &karasuv1.PreviewRetractionRequest{Retraction: resumable, Undo: true})
+		if err != nil {
+			return nil, err
+		}
+		c = &confirmation{Jobs: res.GetJobs(), Topics: res.GetTopics(), Resumes: resumable, changes: res.GetChanges()}
+	case j.GetState() == stateUnapproved:
 		if c, err = s.confirmationOfPending(ctx, []string{name}); err != nil {
 			return nil, err
 		}
@@ -92,15 +114,10 @@ func (s *site) confirmationOfPending(ctx context.Context, jobs []string) (*confi
 	concernsOthers := func(d *karasuv1.Doubt) bool { return !slices.Contains(res.GetJobs(), d.GetJob()) }
 	return &confirmation{
 		Jobs: res.GetJobs(), Topics: res.GetTopics(), AssumedTopics: res.GetAssumedTopics(), Doubts: slices.DeleteFunc(res.GetDoubts(), concernsOthers),
-		records: unpublished(slices.Concat(res.GetPreview().GetRecords(), res.GetPreview().GetOtherRecords())), retractions: s.retractions.Load(),
+		changes: res.GetChanges(), retractions: s.retractions.Load(),
 	}, nil
 }
 
-func unpublished(records []*karasuv1.PreviewedRecord) []*karasuv1.PreviewedRecord {
-	return slices.DeleteFunc(records, (*karasuv1.PreviewedRecord).GetShared)
-}
-
-// confirm is frozen, so that the user agrees to exactly what was shown.
 func (s *site) confirm(ctx context.Context, r request) (_ *page, err error) {
 	var c *confirmation
 	if name := r.Get("name"); name != "" {
@@ -111,9 +128,7 @@ func (s *site) confirm(ctx context.Context, r request) (_ *page, err error) {
 	if err != nil {
 		return nil, err
 	}
-	c.IsHeld = r.status.GetSharingHeld()
-	c.paged, err = paginate(r.query, c.records)
-	return &page{Title: "Publish " + cmp.Or(c.Job, "jobs"), template: "approve", view: c, Frozen: true}, err
+	return c.page(r, "Publish "+cmp.Or(c.Job, "jobs"), "approve")
 }
 
 // publish applies a confirmation.
@@ -122,12 +137,12 @@ func (s *site) publish(ctx context.Context, r request) (next string, err error) 
 	if err != nil {
 		return "sharing", err
 	}
-	if c.Resumes {
-		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: c.Job, Undo: true})
+	if c.Resumes != nil {
+		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: c.Resumes.GetJob(), Topic: c.Resumes.GetTopic(), Undo: true})
 	} else {
 		_, err = call(ctx, s.approval.ApproveJobs, &karasuv1.ApproveJobsRequest{Jobs: c.Jobs, AssumedTopics: c.AssumedTopics})
 	}
-	if err == nil && c.Resumes { // a job that also lacks approval needs a second confirmation
+	if err == nil && c.Resumes != nil { // a job that also lacks approval needs a second confirmation
 		if j, err := s.sharingOf(ctx, c.Job); err == nil && j.GetState() == stateUnapproved {
 			return "approve?name=" + url.QueryEscape(c.Job), nil
 		}
@@ -157,59 +172,35 @@ func (s *site) confirmed(ctx context.Context, r request) (c *confirmation, err e
 	return c, r.posted.isFor(c.State())
 }
 
-// updateSharing retracts or labels a job.
-func (s *site) updateSharing(ctx context.Context, r request) (next string, err error) {
-	name := r.Get("name")
-	j, err := s.sharingOf(ctx, name)
-	switch do := r.posted.text("do"); {
-	case err != nil:
-	case do == "retract" && j.GetState() == stateRetracted, do == "label" && j.GetState() != stateUnlabelled:
-		err = errStale
-	case do == "retract":
-		_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: name})
-		if mayHaveRetracted := connect.CodeOf(err) != connect.CodePermissionDenied; mayHaveRetracted {
-			s.retractions.Add(1)
-		}
-	case do == "label":
-		if err = s.label(ctx, name, r.posted); err == nil {
-			return "approve?name=" + url.QueryEscape(name), nil
-		}
-	default:
-		err = unknownAction(do)
+// confirmationOfRetraction previews the retraction of a job.
+func (s *site) confirmationOfRetraction(ctx context.Context, name string) (*confirmation, error) {
+	if strings.TrimSpace(name) == "" {
+		return nil, invalid("name a job")
 	}
-	return sharedJobLink(name), err
+	res, err := call(ctx, s.approval.PreviewRetraction, &karasuv1.PreviewRetractionRequest{Retraction: &karasuv1.Retraction{Job: name}})
+	return &confirmation{Job: name, Jobs: res.GetJobs(), Retracts: true, changes: res.GetChanges()}, err
 }
 
-// label retracts a job and then labels it. It may lack nothing else, and would be published before its user has seen the records.
-func (s *site) label(ctx context.Context, job string, f *form) error {
-	labels := &karasuv1.JobLabels{
-		Infrastructure: f.required("infrastructure", "where the job runs"), Framework: f.required("framework", "its framework"),
-		Algorithm: f.required("algorithm", "its program or algorithm"), MachineType: f.text("type"),
+func (s *site) confirmRetraction(ctx context.Context, r request) (*page, error) {
+	c, err := s.confirmationOfRetraction(ctx, r.Get("name"))
+	if err != nil {
+		return nil, err
 	}
-	if err := f.err(); err != nil {
-		return err
-	}
-	if _, err := call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: job}); err != nil {
-		return err
-	}
-	_, err := call(ctx, s.details.UpdateJob, &karasuv1.UpdateJobRequest{Job: job, Labels: labels})
-	err = f.explain(err, map[string]string{"infrastructure": "infrastructure", "framework": "framework", "algorithm": "algorithm", "machine type": "type"})
-	// Only a refusal proves that the job still has no labels.
-	if errors.Is(err, errRejected) {
-		_, undoErr := call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: job, Undo: true})
-		return cmp.Or(undoErr, err)
-	}
-	return err
+	return c.page(r, "Retract "+c.Job, "retract")
 }
 
-// KnownLabels returns the labels that an unlabelled job already has.
-func (v sharedJobView) KnownLabels() *karasuv1.JobLabels {
-	known := func(label string) string {
-		if label == model.Unlabelled {
-			return ""
-		}
-		return label
+// retract applies the confirmation of a retraction.
+func (s *site) retract(ctx context.Context, r request) (next string, err error) {
+	c, err := s.confirmationOfRetraction(ctx, r.Get("name"))
+	if err == nil {
+		err = r.posted.isFor(c.State())
 	}
-	j := v.Private
-	return &karasuv1.JobLabels{Infrastructure: known(j.GetInfrastructure()), Framework: known(j.GetFramework()), Algorithm: known(j.GetAlgorithm())}
+	if err != nil {
+		return "sharing", err
+	}
+	_, err = call(ctx, s.main.RetractShare, &karasuv1.RetractShareRequest{Job: c.Job})
+	if mayHaveRetracted := connect.CodeOf(err) != connect.CodePermissionDenied; mayHaveRetracted {
+		s.retractions.Add(1)
+	}
+	return c.Back(), err
 }

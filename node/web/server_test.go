@@ -18,7 +18,7 @@ func TestGuard(t *testing.T) {
 	d.store(t, daily("orders", 0, 5, 600))
 	user := login(t, d.Server)
 	stranger := session{Client: &http.Client{}, base: user.base}
-	const retract = "name=orders&do=retract"
+	retract := "name=orders&" + user.seen(t, "retract?name=orders")
 	for _, c := range []struct {
 		name          string
 		from          session
@@ -35,12 +35,12 @@ func TestGuard(t *testing.T) {
 		{"form from a file", user, retract, "Origin", "null", 403},
 		{"form without origin", user, retract, "Origin", "", 403},
 	} {
-		status, body := c.from.fetch(t, "shared-job?name=orders", c.form, c.header, c.value)
+		status, body := c.from.fetch(t, "retract?name=orders", c.form, c.header, c.value)
 		if status != c.want || strings.Contains(body, "acme") || strings.Contains(body, "orders") {
 			t.Errorf("%s: status %d, want %d\n%s", c.name, status, c.want, body)
 		}
 	}
-	user.fetch(t, "shared-job?"+retract, "")
+	user.fetch(t, "retract?"+retract, "")
 	if jobs := call(t, d.api.RetractShare, &karasuv1.RetractShareRequest{}).GetJobs(); len(jobs) > 0 {
 		t.Errorf("a rejected or read-only request retracted %v", jobs)
 	}
@@ -110,7 +110,9 @@ func TestBadValuesAndSparseJobs(t *testing.T) {
 		{"job?name=inputless&input=200GB", "", 200, "no run of the job has an input size"},
 		{"job", "name=orders&do=pin&nodes=1.5", 404, "is not tuned"},
 		{"shared-job", "name=orders&do=resume", 400, "Unknown action"},
-		{"shared-job", "do=retract", 400, "Name a job"},
+		{"shared-job", "do=label", 400, "Name a job"},
+		{"retract", "seen=", 400, "Name a job"},
+		{"retract", "name=orders", 409, "changed nothing"},
 		{"approve", "names=", 409, "changed nothing"},
 		{"approve", "name=orders", 409, "changed nothing"},
 	} {
@@ -149,7 +151,7 @@ func TestSharingPageReportsRetractionsUntilAPeerHasThem(t *testing.T) {
 	if isPending("sharing") {
 		t.Error("the notice is shown before any retraction")
 	}
-	user.fetch(t, "shared-job", "name=orders&do=retract", "Origin", user.origin)
+	user.fetch(t, "retract", "name=orders&"+user.seen(t, "retract?name=orders"), "Origin", user.origin)
 	if !isPending("sharing") || isPending("jobs") {
 		t.Errorf("without a peer, Sharing has the notice: %t, and Jobs: %t", isPending("sharing"), isPending("jobs"))
 	}

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http/httptest"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -98,15 +97,12 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		return call(t, d.tune.GetTuning, &karasuv1.GetTuningRequest{Job: "orders"}).GetTuning().GetPin().GetScaleOut()
 	}
 	// These forms would be valid for an administrator.
-	seen := func(page string) string {
-		_, body := login(t, d.Server).fetch(t, page, "")
-		return "seen=" + url.QueryEscape(regexp.MustCompile(`name="seen" value="(.*?)"`).FindStringSubmatch(body)[1])
-	}
-	pin, approve := "do=pin&nodes=3&type=m5.xlarge&"+seen("job?name=orders"), seen("approve?name=orders")
+	seen := func(page string) string { return login(t, d.Server).seen(t, page) }
+	pin, approve, retract := "do=pin&nodes=3&type=m5.xlarge&"+seen("job?name=orders"), seen("approve?name=orders"), seen("retract?name=orders")
 	changesFail := func(status int) {
 		// A refused retraction precedes the approval, which it must not outdate.
 		for _, change := range []struct{ page, form string }{
-			{"job", pin}, {"job", "do=confirm"}, {"shared-job", "do=retract"}, {"approve", approve}, {"ignore", "do=ignore&organisation=north"},
+			{"job", pin}, {"job", "do=confirm"}, {"retract", retract}, {"approve", approve}, {"ignore", "do=ignore&organisation=north"},
 		} {
 			b.await("(await fetch(%q, {method: 'POST', body: new URLSearchParams(%q)})).status === %d", change.page, change.form+"&name=orders", status)
 		}
@@ -165,7 +161,7 @@ func TestSharedPageBehindNginx(t *testing.T) {
 		if b.follow("Pin"); pinned() != 6 {
 			t.Error("the pin is not stored")
 		}
-		b.follow("What peers see", "Review and approve", "Publish 1 job", "Retract")
+		b.follow("What peers see", "Review and approve", "Publish 1 job", "Retract", "Retract 1 job")
 		b.see("#state", "retracted")
 		b.follow("Programs", "mpi/gromacs", "Ignore north", "Undo ignoring north")
 		b.see("#contributors", "north")

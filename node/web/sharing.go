@@ -9,37 +9,26 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// States of a job that decide which action it is offered. All but the last are values of JobSharing.state.
+// The states in which a job is offered an action.
 const (
-	stateRetracted  = "retracted"
-	stateUnapproved = "unapproved"
-	stateUnlabelled = "unlabelled"
+	stateRetracted  = karasuv1.SharingState_SHARING_STATE_RETRACTED
+	stateUnapproved = karasuv1.SharingState_SHARING_STATE_UNAPPROVED
+	stateUnlabelled = karasuv1.SharingState_SHARING_STATE_UNLABELLED
 )
 
-// listSharing returns all jobs or a named one. A job without labels gets a state of its own, since no approval can publish it.
-func (s *site) listSharing(ctx context.Context, job string) (*karasuv1.ListJobSharingResponse, error) {
-	list, err := call(ctx, s.publication.ListJobSharing, &karasuv1.ListJobSharingRequest{Job: job})
-	isLabelled := func(name string) bool {
-		topic, err := model.ParseTopic(name)
-		return err == nil && topic.IsLabelled()
-	}
-	for _, j := range list.GetJobs() {
-		if j.GetState() != stateRetracted && !slices.ContainsFunc(j.GetTopics(), isLabelled) {
-			j.State, j.Reasons = stateUnlabelled, nil
-		}
-	}
-	return list, err
+// stateName is a state in links and templates, such as "published".
+func stateName(s karasuv1.SharingState) string {
+	return strings.ToLower(strings.TrimPrefix(s.String(), "SHARING_STATE_"))
 }
 
-func (s *site) sharingOf(ctx context.Context, job string) (*karasuv1.JobSharing, error) {
+func (s *site) sharingOf(ctx context.Context, job string) (*karasuv1.SharedJob, error) {
 	if strings.TrimSpace(job) == "" {
 		return nil, invalid("name a job")
 	}
-	list, err := s.listSharing(ctx, job)
+	list, err := call(ctx, s.approval.DescribeSharing, &karasuv1.DescribeSharingRequest{Job: job})
 	return cmp.Or(list.GetJobs()...), err
 }
 
@@ -47,7 +36,7 @@ func sharedJobLink(job string) string { return "shared-job?name=" + url.QueryEsc
 
 // sharingView lists what is published about each job.
 type sharingView struct {
-	paged[*karasuv1.JobSharing]
+	paged[*karasuv1.SharedJob]
 	Query  query
 	Policy *karasuv1.SharePolicy
 	// States counts all jobs by state.
@@ -55,24 +44,24 @@ type sharingView struct {
 }
 
 func (s *site) sharing(ctx context.Context, r request) (*page, error) {
-	list, err := s.listSharing(ctx, "")
+	list, err := call(ctx, s.approval.DescribeSharing, &karasuv1.DescribeSharingRequest{})
 	if err != nil {
 		return nil, err
 	}
 	v := sharingView{Query: r.query, Policy: list.GetPolicy(), States: map[string]uint32{}}
 	for _, j := range list.GetJobs() {
-		v.States[j.GetState()]++
+		v.States[stateName(j.GetState())]++
 	}
 	filter, state := strings.ToLower(strings.TrimSpace(r.Get("filter"))), r.Get("state")
-	v.paged, err = paginate(r.query, slices.DeleteFunc(list.GetJobs(), func(j *karasuv1.JobSharing) bool {
-		return !strings.Contains(strings.ToLower(j.GetJob()), filter) || state != "" && state != j.GetState()
+	v.paged, err = paginate(r.query, slices.DeleteFunc(list.GetJobs(), func(j *karasuv1.SharedJob) bool {
+		return !strings.Contains(strings.ToLower(j.GetJob()), filter) || state != "" && state != stateName(j.GetState())
 	}))
 	return &page{Title: "Sharing", template: "sharing", view: v}, err
 }
 
 // sharedJobView is a job's private runs beside its records.
 type sharedJobView struct {
-	*karasuv1.JobSharing
+	*karasuv1.SharedJob
 	Private *jobView
 	// Current is what peers can have now, and Next what is not yet published.
 	Current, Next []*karasuv1.PreviewedRecord
@@ -93,7 +82,7 @@ func (s *site) sharedJob(ctx context.Context, r request) (*page, error) {
 	if j.GetState() == stateRetracted {
 		j.Records = nil // they are what resuming would publish
 	}
-	v := sharedJobView{JobSharing: j, Private: &jobView{JobAnalysis: analysis.GetJob()}, Posted: r.posted, IsHeld: r.status.GetSharingHeld()}
+	v := sharedJobView{SharedJob: j, Private: &jobView{JobAnalysis: analysis.GetJob()}, Posted: r.posted, IsHeld: r.status.GetSharingHeld()}
 	for _, record := range v.GetRecords() {
 		if record.GetShared() {
 			v.Current = append(v.Current, record)

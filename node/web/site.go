@@ -38,7 +38,6 @@ type site struct {
 	tune          karasuv1connect.TuneServiceClient
 	families      karasuv1connect.FamilyServiceClient
 	approval      karasuv1connect.ApprovalServiceClient
-	publication   karasuv1connect.PublicationServiceClient
 	commons       karasuv1connect.CommonsServiceClient
 	program       karasuv1connect.ProgramServiceClient
 	evidence      karasuv1connect.EvidenceServiceClient
@@ -52,19 +51,18 @@ type site struct {
 func newSite(daemons []Daemon, index int) *site {
 	d := daemons[index]
 	s := &site{
-		Daemon:      d,
-		main:        client.Service(d.Conn, karasuv1connect.NewKarasuServiceClient),
-		analyze:     client.Service(d.Conn, karasuv1connect.NewAnalyzeServiceClient),
-		tune:        client.Service(d.Conn, karasuv1connect.NewTuneServiceClient),
-		families:    client.Service(d.Conn, karasuv1connect.NewFamilyServiceClient),
-		approval:    client.Service(d.Conn, karasuv1connect.NewApprovalServiceClient),
-		publication: client.Service(d.Conn, karasuv1connect.NewPublicationServiceClient),
-		commons:     client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
-		program:     client.Service(d.Conn, karasuv1connect.NewProgramServiceClient),
-		evidence:    client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
-		trials:      client.Service(d.Conn, karasuv1connect.NewTrialServiceClient),
-		details:     client.Service(d.Conn, karasuv1connect.NewJobServiceClient),
-		review:      client.Service(d.Conn, karasuv1connect.NewReviewServiceClient),
+		Daemon:   d,
+		main:     client.Service(d.Conn, karasuv1connect.NewKarasuServiceClient),
+		analyze:  client.Service(d.Conn, karasuv1connect.NewAnalyzeServiceClient),
+		tune:     client.Service(d.Conn, karasuv1connect.NewTuneServiceClient),
+		families: client.Service(d.Conn, karasuv1connect.NewFamilyServiceClient),
+		approval: client.Service(d.Conn, karasuv1connect.NewApprovalServiceClient),
+		commons:  client.Service(d.Conn, karasuv1connect.NewCommonsServiceClient),
+		program:  client.Service(d.Conn, karasuv1connect.NewProgramServiceClient),
+		evidence: client.Service(d.Conn, karasuv1connect.NewEvidenceServiceClient),
+		trials:   client.Service(d.Conn, karasuv1connect.NewTrialServiceClient),
+		details:  client.Service(d.Conn, karasuv1connect.NewJobServiceClient),
+		review:   client.Service(d.Conn, karasuv1connect.NewReviewServiceClient),
 	}
 	for i, other := range daemons {
 		s.organisations = append(s.organisations, choice{other.Name, fmt.Sprintf("../%d/", i), i == index})
@@ -88,9 +86,11 @@ func (s *site) routes() http.Handler {
 	mux.Handle("GET /network", s.show("network", s.network))
 	mux.Handle("GET /sharing", s.show("sharing", s.sharing))
 	mux.Handle("GET /shared-job", s.show("sharing", s.sharedJob))
-	mux.Handle("POST /shared-job", s.change("sharing", s.sharedJob, s.updateSharing))
+	mux.Handle("POST /shared-job", s.change("sharing", s.sharedJob, s.label))
 	mux.Handle("GET /approve", s.show("sharing", s.confirm))
 	mux.Handle("POST /approve", s.change("sharing", s.confirm, s.publish))
+	mux.Handle("GET /retract", s.show("sharing", s.confirmRetraction))
+	mux.Handle("POST /retract", s.change("sharing", s.confirmRetraction, s.retract))
 	mux.Handle("GET /audit", s.show("sharing", s.audit))
 	mux.Handle("GET /record", s.show("sharing", s.record))
 	mux.Handle("GET /", s.show("jobs", func(context.Context, request) (*page, error) {

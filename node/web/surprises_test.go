@@ -65,7 +65,7 @@ func (b *browser) repeatLater(button string) func() any {
 
 func testDoubleClick(t *testing.T, b *browser) {
 	d := newDaemon(t, "acme")
-	d.store(t, daily("orders", 0, 5, 600))
+	d.publish(t, daily("orders", 0, 5, 600))
 	d.visit(b, "shared-job?name=orders")
 	// The second click arrives after the next page, and hits whatever that offers.
 	const action = "main .action :is(button, .button)"
@@ -82,6 +82,7 @@ func testDoubleClick(t *testing.T, b *browser) {
 			t.Fatalf("the job is %s, want %s", d.sharingOf(t, "orders"), want)
 		}
 	}
+	doubleClick("published")
 	retract := b.repeatLater(action)
 	doubleClick("retracted")
 	doubleClick("retracted")
