@@ -47,7 +47,12 @@ func (h Home) readClusters() (f clustersFile, _ error) {
 	if err != nil {
 		return f, err
 	}
-	if err = tomllimit.Check(data); err == nil {
+	return h.parseClusters(data)
+}
+
+func (h Home) parseClusters(data []byte) (f clustersFile, _ error) {
+	err := tomllimit.Check(data)
+	if err == nil {
 		err = toml.Unmarshal(data, &f)
 	}
 	if err != nil {
@@ -56,33 +61,57 @@ func (h Home) readClusters() (f clustersFile, _ error) {
 	return f, nil
 }
 
+// editClusters changes the file under its lock.
+func (h Home) editClusters(change func(*clustersFile) error) error {
+	return statefile.Edit(h.clustersFile(), func(data []byte) ([]byte, error) {
+		f, err := h.parseClusters(data)
+		if err != nil {
+			return nil, err
+		}
+		if err := change(&f); err != nil {
+			return nil, err
+		}
+		text := bytes.NewBufferString(clustersHeading)
+		err = toml.NewEncoder(text).Encode(f)
+		return text.Bytes(), err
+	})
+}
+
 // AddMachine adds a machine type to the home's catalog, or replaces one that was added under the same name.
 func (h Home) AddMachine(m catalog.Added) error {
-	f, err := h.readClusters()
-	if err != nil {
+	return h.editClusters(func(f *clustersFile) error {
+		isReplaced := func(old catalog.Added) bool { return old.Cloud() == m.Cloud() && strings.EqualFold(old.Name, m.Name) }
+		f.Machines = append(slices.DeleteFunc(f.Machines, isReplaced), m)
+		_, err := catalog.Builtin().WithAdded(f.Machines) // the daemon must be able to start with it
 		return err
-	}
-	isReplaced := func(old catalog.Added) bool { return old.Cloud() == m.Cloud() && strings.EqualFold(old.Name, m.Name) }
-	f.Machines = append(slices.DeleteFunc(f.Machines, isReplaced), m)
-	if _, err := catalog.Builtin().WithAdded(f.Machines); err != nil { // the daemon could not start with it
-		return err
-	}
-	return h.writeClusters(f)
+	})
 }
 
 // SaveCluster adds a cluster to the home's catalog, or updates the one with its label. Partitions that
 // the cluster no longer has are kept, because runs may name them. So are the names that were declared public.
 func (h Home) SaveCluster(c catalog.Cluster) error {
-	f, err := h.readClusters()
-	if err != nil {
+	// Jobs save their cluster each time, and must not need a writable folder when it is unchanged.
+	if f, err := h.readClusters(); err != nil || !f.update(c) {
 		return err
 	}
-	clusters := f.Clusters
-	at := slices.IndexFunc(clusters, func(stored catalog.Cluster) bool { return stored.Infrastructure == c.Infrastructure })
+	return h.editClusters(func(f *clustersFile) error {
+		f.update(c)
+		_, err := catalog.Builtin().WithCluster("sinfo", f.Clusters[f.index(c.Infrastructure)]) // the daemon must be able to start with it
+		return err
+	})
+}
+
+func (f *clustersFile) index(infrastructure string) int {
+	return slices.IndexFunc(f.Clusters, func(c catalog.Cluster) bool { return c.Infrastructure == infrastructure })
+}
+
+// update merges what Slurm reports of a cluster into the file, and reports whether that changes it.
+func (f *clustersFile) update(c catalog.Cluster) (changed bool) {
+	at := f.index(c.Infrastructure)
 	if at < 0 {
-		at, clusters = len(clusters), append(clusters, catalog.Cluster{})
+		at, f.Clusters = len(f.Clusters), append(f.Clusters, catalog.Cluster{})
 	}
-	stored := clusters[at]
+	stored := f.Clusters[at]
 	c.Partitions = slices.Clone(c.Partitions)
 	for i, p := range c.Partitions {
 		before, _ := stored.Partition(p.Name)
@@ -94,47 +123,28 @@ func (h Home) SaveCluster(c catalog.Cluster) error {
 			c.Partitions = append(c.Partitions, p)
 		}
 	}
-	if c.Name == stored.Name && slices.Equal(c.Partitions, stored.Partitions) {
-		return nil
-	}
-	if _, err := catalog.Builtin().WithCluster("sinfo", c); err != nil { // the daemon could not start with it
-		return err
-	}
-	clusters[at] = c
-	return h.writeClusters(clustersFile{clusters, f.Machines})
+	f.Clusters[at] = c
+	return c.Name != stored.Name || !slices.Equal(c.Partitions, stored.Partitions)
 }
 
 // DeclarePartitions makes the names of some partitions of a stored cluster public, and hides those of others.
 func (h Home) DeclarePartitions(infrastructure string, public, hidden []string) error {
-	f, err := h.readClusters()
-	if err != nil {
-		return err
-	}
-	clusters := f.Clusters
-	at := slices.IndexFunc(clusters, func(c catalog.Cluster) bool { return c.Infrastructure == infrastructure })
-	if at < 0 {
-		return fmt.Errorf("the machine types of %s are not from Slurm; declare their names in the column public of the catalog file", infrastructure)
-	}
-	partitions := clusters[at].Partitions
-	for n, name := range slices.Concat(public, hidden) {
-		i := slices.IndexFunc(partitions, func(p catalog.Partition) bool { return strings.EqualFold(p.Name, name) })
-		if i < 0 {
-			return fmt.Errorf("%s has no partition %.100q; karasu catalog slurm lists them", infrastructure, name)
+	return h.editClusters(func(f *clustersFile) error {
+		at := f.index(infrastructure)
+		if at < 0 {
+			return fmt.Errorf("the machine types of %s are not from Slurm; declare their names in the column public of the catalog file", infrastructure)
 		}
-		partitions[i].Public = n < len(public)
-	}
-	if _, err := catalog.Builtin().WithCluster(infrastructure, clusters[at]); err != nil {
+		partitions := f.Clusters[at].Partitions
+		for n, name := range slices.Concat(public, hidden) {
+			i := slices.IndexFunc(partitions, func(p catalog.Partition) bool { return strings.EqualFold(p.Name, name) })
+			if i < 0 {
+				return fmt.Errorf("%s has no partition %.100q; karasu catalog slurm lists them", infrastructure, name)
+			}
+			partitions[i].Public = n < len(public)
+		}
+		_, err := catalog.Builtin().WithCluster(infrastructure, f.Clusters[at])
 		return err
-	}
-	return h.writeClusters(clustersFile{clusters, f.Machines})
-}
-
-func (h Home) writeClusters(f clustersFile) error {
-	text := bytes.NewBufferString(clustersHeading)
-	if err := toml.NewEncoder(text).Encode(f); err != nil {
-		return err
-	}
-	return statefile.Write(h.clustersFile(), text.Bytes())
+	})
 }
 
 // withClusters returns a catalog with the partitions of the home's clusters, and its added machine types.

@@ -24,12 +24,7 @@ func (h Home) decisionsFile() string { return filepath.Join(h.ConfigDir, "decisi
 
 // decide changes some decisions, and keeps the others.
 func (h Home) decide(change func(*decisions)) error {
-	var d decisions
-	if err := statefile.ReadJSON(h.decisionsFile(), &d); err != nil {
-		return err
-	}
-	change(&d)
-	return statefile.WriteJSON(h.decisionsFile(), d)
+	return statefile.EditJSON(h.decisionsFile(), change)
 }
 
 // KeepUsedByDefault makes the home store only the programs that it uses while it is a member of a community, unless

@@ -12,6 +12,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/karasu-project/karasu/model/tomllimit"
+	"github.com/karasu-project/karasu/node/base/statefile"
 )
 
 // Setting is a value for one key of a top-level table of config.toml. Table is empty for a key outside all tables.
@@ -144,23 +145,23 @@ func (e *Edit) checkCurrent() error {
 }
 
 // writeAfter takes a step and then writes, without another edit in between.
-func (e *Edit) writeAfter(step func() error) (err error) {
+func (e *Edit) writeAfter(step func() error) error {
 	if e.after == nil { // the file has the settings already
 		return step()
 	}
-	f, err := os.OpenFile(e.path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	lockUntilClosed(f)
-	if err := e.checkCurrent(); err != nil {
-		return err
-	}
-	if err := step(); err != nil {
-		return err
-	}
-	return e.overwrite(f)
+	return statefile.Locked(e.path, func() error {
+		f, err := os.OpenFile(e.path, os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		if err = e.checkCurrent(); err == nil {
+			err = step()
+		}
+		if err == nil {
+			err = e.overwrite(f)
+		}
+		return errors.Join(err, f.Close())
+	})
 }
 
 func (e *Edit) overwrite(f *os.File) error {

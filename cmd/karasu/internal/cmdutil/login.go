@@ -30,6 +30,14 @@ func loginFile(h config.Home, name string) string {
 
 // SaveLogin replaces the login of a home, which need not exist.
 func SaveLogin(h config.Home, l Login) error {
+	if err := os.MkdirAll(h.ConfigDir, 0o700); err != nil {
+		return err
+	}
+	// Without the lock, two logins at once could leave one daemon's address with the other's token.
+	return statefile.Locked(loginFile(h, ""), func() error { return writeLogin(h, l) })
+}
+
+func writeLogin(h config.Home, l Login) error {
 	// The address goes first and comes last, so that a crash never leaves it with another daemon's token.
 	if err := errors.Join(removeLogin(h), os.MkdirAll(loginFile(h, ""), 0o700)); err != nil {
 		return err

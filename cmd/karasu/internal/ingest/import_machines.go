@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -153,13 +153,13 @@ func adoptCatalog(home config.Home, file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	switch present, err := os.ReadFile(path); {
-	case err == nil && !bytes.Equal(present, rows):
-		return "", fmt.Errorf("%s exists and differs; add the rows to it, and set file = %q under [catalog] in %s", path, name, home.ConfigFile())
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return "", err
-	}
-	if err := os.WriteFile(path, rows, 0o600); err != nil { //nolint:gosec // the path is in the user's own home
+	err = statefile.Edit(path, func(present []byte) ([]byte, error) {
+		if present != nil && !bytes.Equal(present, rows) {
+			return nil, fmt.Errorf("%s exists and differs; add the rows to it, and set file = %q under [catalog] in %s", path, name, home.ConfigFile())
+		}
+		return rows, nil
+	})
+	if err != nil {
 		return "", err
 	}
 	edit, err := home.PrepareEdit(config.Setting{Table: "catalog", Key: "file", Value: name})

@@ -2,6 +2,7 @@ package org
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/network/membership"
 	"github.com/karasu-project/karasu/store/commons"
@@ -27,23 +29,19 @@ type orgKeyFlags struct {
 	PassphraseFile string `help:"File whose first line is the passphrase of an encrypted key; - is standard input." placeholder:"FILE"`
 }
 
-// open reads the key, and says where it is and which passphrase it has.
-func (f orgKeyFlags) open(a *cmdutil.App) (key *membership.Key, path, passphrase string, err error) {
+// open reads the key, and returns it with its passphrase.
+func (f orgKeyFlags) open(a *cmdutil.App) (key *membership.Key, passphrase string, err error) {
 	h, err := a.LocateHome()
 	if err != nil {
-		return nil, "", "", err
+		return nil, "", err
 	}
 	if f.PassphraseFile != "" {
 		if passphrase, err = readPassphrase(a, f.PassphraseFile); err != nil {
-			return nil, "", "", err
+			return nil, "", err
 		}
 	}
-	path = f.Key
-	if path == "" {
-		path = h.OrganisationFile()
-	}
 	key, err = h.OrganisationKey(f.Key, passphrase)
-	return key, path, passphrase, err
+	return key, passphrase, err
 }
 
 // readPassphrase reads the first line of a file.
@@ -120,7 +118,7 @@ func (c orgDelegateCmd) Run(a *cmdutil.App) error {
 	if !commons.ValidWriter(request.Writer) {
 		return cmdutil.Usagef("--writer must be at most %d of a-z, 0-9 and '-': %q", commons.MaxWriter, request.Writer)
 	}
-	key, _, _, err := c.open(a)
+	key, _, err := c.open(a)
 	if err != nil {
 		return err
 	}
@@ -180,7 +178,18 @@ func (c orgRotateCmd) Run(a *cmdutil.App) error {
 	if _, err := os.Lstat(c.Out); err == nil {
 		return fmt.Errorf("%s exists; choose another name", c.Out)
 	}
-	key, path, passphrase, err := c.open(a)
+	h, err := a.LocateHome()
+	if err != nil {
+		return err
+	}
+	// Two rotations at once would begin the same epoch.
+	path := cmp.Or(c.Key, h.OrganisationFile())
+	return statefile.Locked(path, func() error { return c.rotate(a, path) })
+}
+
+// rotate advances the epoch of the key at a path, and writes the rotation.
+func (c orgRotateCmd) rotate(a *cmdutil.App, path string) error {
+	key, passphrase, err := c.open(a)
 	if err != nil {
 		return err
 	}
@@ -249,7 +258,7 @@ func (c orgRevokeCmd) Run(a *cmdutil.App) error {
 			return cmdutil.Usagef("--since must not be in the future")
 		}
 	}
-	key, _, _, err := c.open(a)
+	key, _, err := c.open(a)
 	if err != nil {
 		return err
 	}
