@@ -60,7 +60,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 		}
 		runs = len(gone)
 		searches, err = leaveSearches(t.Txn, gone, jobs)
-		return err
+		return errors.Join(err, t.Erase())
 	})
 	if err != nil {
 		return 0, 0, err

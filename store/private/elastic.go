@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -160,9 +161,9 @@ func (d *DB) DeleteElasticJob(ctx context.Context, id string, finished time.Time
 	}
 	err := d.kv.Update(func(t *kv.Txn) error {
 		if !finished.IsZero() {
-			return t.Delete(finishedKey(finished, id))
+			return errors.Join(t.Delete(finishedKey(finished, id)), t.Erase())
 		}
-		return deleteRunning(t, id)
+		return errors.Join(deleteRunning(t, id), t.Erase())
 	})
 	if err == nil {
 		d.kv.Notify()

@@ -101,7 +101,7 @@ func (d *DB) finishDeletion(ctx context.Context, job string) error {
 		for _, key := range append(approvalKeys(job), searchKey(job), logbookKey(job), tuningKey(job)) {
 			err = errors.Join(err, t.Delete(key))
 		}
-		return err
+		return errors.Join(err, t.Erase())
 	})
 }
 

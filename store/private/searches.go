@@ -144,7 +144,7 @@ func (d *DB) DeleteSearch(ctx context.Context, job string) error {
 			return noSearch(job)
 		}
 		t.touchJob(job)
-		return t.Delete(searchKey(job))
+		return errors.Join(t.Delete(searchKey(job)), t.Erase())
 	})
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package private
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -95,7 +96,7 @@ func (d *DB) DeleteTuning(ctx context.Context, job string) error {
 	defer d.kv.Notify()
 	return d.update(func(t *indexTxn) error {
 		t.touchJob(job)
-		return t.Delete(tuningKey(job))
+		return errors.Join(t.Delete(tuningKey(job)), t.Erase())
 	})
 }
 

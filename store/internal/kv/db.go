@@ -25,7 +25,7 @@ var (
 	ErrClosed = errors.New("store: closed")
 )
 
-// Keys of this package start with a zero byte; no other package's do.
+// Keys of this package start with a zero byte; no other package's do, and all of those sort before [lastKey].
 const (
 	cleanKey = "\x00clean"
 	kindKey  = "\x00kind"
@@ -89,7 +89,6 @@ func Open(dir, kind string, opts Options) (*DB, error) {
 		return nil, err
 	}
 	d := &DB{opts: opts, dir: dir, kind: kind, b: b, space: room, compaction: compaction{closing: make(chan struct{})}}
-	d.compaction.postponed.Store(d.needsCompaction())
 	err = d.begin(made)
 	if err == nil {
 		err = spaceError(dir, d.unseal())
@@ -156,7 +155,7 @@ func openBadger(dir string, o badger.Options) (*badger.DB, error) {
 	return nil, fmt.Errorf("store: opening %s: %w", dir, err)
 }
 
-// begin checks the kind, remembers whether the last shutdown was clean, and marks
+// begin checks the kind, remembers whether the last shutdown was clean, erases what is due, and marks
 // the database as open if it has space. Made says that it had been created before.
 func (d *DB) begin(made bool) error {
 	var stored []byte
@@ -183,6 +182,8 @@ func (d *DB) begin(made bool) error {
 	if err != nil {
 		return err
 	}
+	d.eraseIfAsked()
+	d.compaction.postponed.Store(d.needsCompaction())
 	err = d.Update(func(*Txn) error { return nil })
 	if canBeRead := string(stored) == d.kind; canBeRead && errors.Is(err, ErrDiskFull) {
 		return nil
@@ -288,8 +289,13 @@ func (d *DB) gc() error {
 	if d.space.forWrite() != nil {
 		return nil // collecting needs room first; who writes is told
 	}
+	return d.rewriteValueLog(0.5)
+}
+
+// rewriteValueLog rewrites the files of the value log of which at least some share is garbage.
+func (d *DB) rewriteValueLog(garbage float64) error {
 	for {
-		err := d.b.RunValueLogGC(0.5)
+		err := d.b.RunValueLogGC(garbage)
 		switch {
 		case err == nil:
 		case errors.Is(err, badger.ErrNoRewrite), errors.Is(err, badger.ErrRejected):

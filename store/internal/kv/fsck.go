@@ -164,6 +164,7 @@ func (r *Report) read(ctx context.Context, b *badger.DB, each func(r *Report, ke
 				kind = string(payload)
 			case string(key) == cleanKey:
 				clean = len(payload) == 1 && payload[0] == 1
+			case string(key) == eraseKey, string(key) == droppedKey: // the next start erases
 			case len(key) > 0 && key[0] == 0:
 				r.Problemf("unknown key %q", key)
 			case each != nil:
