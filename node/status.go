@@ -30,7 +30,7 @@ func (a *App) Status(ctx context.Context) (*karasuv1.StatusResponse, error) {
 	out.ArrivingPrograms, out.KeepsUsedPrograms = a.follower.Programs().Arriving(), a.config.Network.KeepsUsedOnly()
 	again := a.sharing.RetractedAgain()
 	out.RetractedAgainJobs, out.RetractedAgainTopics = again.Jobs, again.Topics
-	if a.options.OnDemand {
+	if a.options.OnDemand && !a.config.IsPersonalHub() {
 		out.IdleExitSeconds = time.Duration(a.config.Daemon.IdleExit).Seconds()
 	}
 	for _, addr := range a.network.Addrs() {

@@ -87,10 +87,10 @@ func tomlList(items []string) string {
 }
 
 const personalSection = `
-# This is a personal home. It publishes nothing until you run karasu join or karasu records export.
+# This is a personal home. It publishes nothing until you run karasu join, invite or records export.
 [daemon]
 on_demand = true         # commands start the daemon
-# idle_exit = "2m"       # it exits after so long without a request
+# idle_exit = "2m"       # it exits after so long without a request, unless it is a circle's hub
 `
 
 const template = `# Karasu's configuration. Commented-out settings show defaults or examples.

@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/karasu-project/karasu/node/network/p2p"
 )
 
 // DefaultIdleExit spans the pauses between a person's commands. A start costs little, so it can be short.
 const DefaultIdleExit = 2 * time.Minute
 
 // UnnamedNotice tells the user what [Config.Unnamed] means.
-const UnnamedNotice = "this personal home publishes nothing until you run karasu join or karasu records export"
+const UnnamedNotice = "this personal home publishes nothing until you run karasu join, karasu invite or karasu records export"
 
 // DaemonConfig says who starts the daemon.
 type DaemonConfig struct {
@@ -26,6 +28,12 @@ func OrganisationSetting(name string) Setting { return Setting{Key: "organisatio
 
 // Unnamed reports that a personal home has no organisation yet. Its daemon signs no record.
 func (c Config) Unnamed() bool { return c.Daemon.OnDemand && c.Organisation == "" }
+
+// IsPersonalHub reports that a personal home is a hub of its circle. Members dial it whenever they are used, and an
+// invitation works only while it listens, so its daemon does not exit when idle.
+func (c Config) IsPersonalHub() bool {
+	return c.Daemon.OnDemand && c.Circle.Name != "" && c.Network.Role == p2p.Hub
+}
 
 // OwnName is how answers credit the home's own runs.
 func (c Config) OwnName() string { return cmp.Or(c.Organisation, "this home") }
@@ -45,7 +53,7 @@ func (c Config) validateOwner() error {
 		return validateOrganisation(c.Organisation)
 	}
 	if !c.Isolated() || c.Circle.Name != "" {
-		return errors.New(`a home needs organisation = "NAME" before it meets peers; karasu join asks for it, and shows what would be published`)
+		return errors.New(`a home needs organisation = "NAME" before it meets peers; karasu join and karasu invite ask for it, and show what would be published`)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func TestPersonalFirstCommand(t *testing.T) {
 	p.types("share preview", "", 0, "Run data would be published in 2 records")
 	p.types("status", "", 0, "0 own, 0 received", "exits after 2m")
 	p.types("doctor", "", 0, "this personal home has no peers")
-	p.types("invite globex --circle demo", "", 1, "this is a personal home")
+	p.types("invite globex --circle demo", "", 2, "would be published", "add --org NAME")
 	p.types("backup "+p.home+"/b.tar.gz", "", 0, "a personal home")
 	p.types("restore "+p.home+"/b.tar.gz --home "+p.home+"/r", "", 0, "a personal home")
 	p.types("share resume --yes --home "+p.home+"/r", "", 0)

@@ -39,7 +39,9 @@ func newHome(t testing.TB) config.Home {
 func issue(t testing.TB, now func() time.Time) (*Issuer, string) {
 	t.Helper()
 	h := newHome(t)
-	must(Found(h, "demo", true))
+	if err := must(PrepareFounding(h, must(config.Load(h)), FoundingOptions{Name: "demo", HasPort: true})).Write(""); err != nil {
+		t.Fatal(err)
+	}
 	c, key := must(config.Load(h)), must(h.Identity())
 	db, network := must(commons.OpenDB(h.CommonsDir(), commons.Options{})), must(p2p.New(t.Context(), key, c.P2P(), nil))
 	t.Cleanup(func() { _, _ = network.Close(), db.Close() })

@@ -294,6 +294,9 @@ func (s *Issuer) ApplyCircle(context.Context, *connect.Request[karasuv1.ApplyCir
 	n := &next.Network
 	n.FollowHubs, n.Keep, n.KeepIsDefault = file.Network.FollowHubs, file.Network.Keep, file.Network.KeepIsDefault
 	n.Role, n.Bootstrap, n.Relays, n.Allow = file.Network.Role, file.Network.Bootstrap, file.Network.Relays, file.Network.Allow
+	if next.IsPersonalHub() != s.o.Config.IsPersonalHub() { // founding opens its port, and leaving closes it
+		n.Listen, n.PinsDefaultPort = file.Network.Listen, file.Network.PinsDefaultPort
+	}
 	network, err := s.o.Home.P2P(next)
 	_, catalogErr := s.o.Home.Catalog(next)
 	if err := cmp.Or(err, catalogErr, next.Validate(), network.Validate()); err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
@@ -23,59 +22,11 @@ func errNoPort(cause error) error {
 	return fmt.Errorf("members need a fixed address, and the default port cannot be opened (%w); set network.listen in config.toml and restart the daemon", cause)
 }
 
-// checkDefaultPort fails if a hub could not start on the default port.
-func checkDefaultPort() error {
-	const port = 4747
-	tcp, err := net.ListenTCP("tcp4", &net.TCPAddr{Port: port})
-	if err != nil {
-		return errNoPort(err)
-	}
-	udp, err := net.ListenUDP("udp4", &net.UDPAddr{Port: port})
-	if err != nil {
-		return errors.Join(errNoPort(err), tcp.Close())
-	}
-	return errors.Join(tcp.Close(), udp.Close())
-}
-
 func checkAllowlist(c config.Config) error {
 	if len(c.Network.Allow) > 0 {
 		return errors.New("network.allow in config.toml would reject new members; remove it to use invitations")
 	}
 	return nil
-}
-
-// Found writes a new circle to config.toml, with the home's organisation as its admin and its
-// daemon as the hub. hasPort reports that the daemon listens already. It returns the removed peers; see [Plan.Removed].
-func Found(home config.Home, name string, hasPort bool) (removed []string, err error) {
-	c, err := config.Load(home)
-	if err != nil {
-		return nil, err
-	}
-	signer, err := home.Signer()
-	switch {
-	case err != nil:
-		return nil, err
-	case c.Circle.Name == name:
-		return nil, nil
-	case c.Circle.Name != "":
-		return nil, otherCircle(c)
-	case !signer.Admin():
-		return nil, errors.New("this host cannot sign membership lists; delegate to it with: karasu org delegate --admin")
-	case c.Daemon.OnDemand:
-		return nil, errors.New("a circle needs a daemon that is always reachable, and this is a personal home; create another with: karasu init --org NAME --home DIR")
-	case len(c.Network.Listen) == 0 || len(c.Network.Relays) > 0:
-		return nil, errNotReachable
-	case !hasPort:
-		if err := checkDefaultPort(); err != nil {
-			return nil, err
-		}
-	}
-	edit, err := home.PrepareEdit(append(circleSettings(name, []string{signer.Writer().Organisation.String()}, []string{}),
-		config.Setting{Table: "network", Key: "role", Value: p2p.Hub})...)
-	if err := cmp.Or(err, checkAllowlist(c)); err != nil {
-		return nil, err
-	}
-	return c.Network.Bootstrap, edit.Write()
 }
 
 func circleSettings(name string, admins, bootstrap []string) []config.Setting {

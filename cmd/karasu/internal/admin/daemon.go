@@ -79,7 +79,7 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 		return &cmdutil.BadHomeError{Err: err}
 	}
 	if c.OnDemand { // the next request restarts it
-		return c.runNode(a, home.Served(), &cfg, whileNeeded{home, stamp, time.Duration(cfg.Daemon.IdleExit)})
+		return c.runNode(a, home.Served(), &cfg, whileNeeded{home, stamp, cfg})
 	}
 	return c.serve(a, h, cfg)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/ondemand"
 	"github.com/karasu-project/karasu/node"
+	"github.com/karasu-project/karasu/node/config"
 )
 
 // lifetime is all that differs between a daemon in the foreground and one that a command has started.
@@ -38,7 +39,7 @@ func (foreground) await(ctx context.Context, _ *node.App) string {
 type whileNeeded struct {
 	home     ondemand.Home
 	stamp    string
-	idleExit time.Duration
+	settings config.Config
 }
 
 func (whileNeeded) holdCommands(context.Context) (func(), error) {
@@ -49,7 +50,9 @@ func (w whileNeeded) enter() error { return w.home.Enter(w.stamp) }
 func (w whileNeeded) leave()       { w.home.Leave() }
 
 func (w whileNeeded) await(ctx context.Context, app *node.App) string {
-	reason := w.home.AwaitExit(ctx, func() bool { return app.IdleFor() >= w.idleExit })
+	reason := w.home.AwaitExit(ctx, func() bool {
+		return !w.settings.IsPersonalHub() && app.IdleFor() >= time.Duration(w.settings.Daemon.IdleExit)
+	})
 	app.Drain(ctx)
 	return reason
 }

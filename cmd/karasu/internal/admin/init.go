@@ -57,7 +57,7 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 		return cmdutil.Usagef("--org must not be empty; name your organisation, or add --personal for a home that publishes nothing")
 	}
 	if c.Org != "" && c.Personal {
-		return cmdutil.Usagef("a personal home gets its organisation's name from karasu join or karasu records export; omit --org")
+		return cmdutil.Usagef("a personal home gets its organisation's name from karasu join, karasu invite or karasu records export; omit --org")
 	}
 	if slices.Contains(c.Bootstrap, "") || slices.Contains(c.Listen, "") {
 		return cmdutil.Usagef("--bootstrap and --listen must not be empty; karasu status prints a node's addresses")

@@ -75,8 +75,8 @@ func (a *App) onDemandConn(h ondemand.Home, o client.Options) *client.Conn {
 	return client.Dialing(h.Served().Socket(), dial, o)
 }
 
-// localConfig returns the home's configuration, if the command uses that home's daemon.
-func (a *App) localConfig() (settings config.Config, isLocal bool) {
+// LocalConfig returns the home's configuration, if the command uses that home's daemon.
+func (a *App) LocalConfig() (settings config.Config, isLocal bool) {
 	h, err := a.LocateHome()
 	if err != nil || a.API != "" {
 		return settings, false
@@ -87,7 +87,7 @@ func (a *App) localConfig() (settings config.Config, isLocal bool) {
 
 // onDemandConfig returns the home's configuration, if commands start its daemon and this one uses it.
 func (a *App) onDemandConfig() (settings config.Config, onDemand bool) {
-	settings, isLocal := a.localConfig()
+	settings, isLocal := a.LocalConfig()
 	return settings, isLocal && settings.Daemon.OnDemand
 }
 
@@ -106,7 +106,7 @@ func (a *App) Unnamed() bool {
 // PublishesNothing reports whether the command uses a local home that is unnamed, or whose policy is off. Only the
 // commands about sharing, and the end of a search, mention publishing in such a home.
 func (a *App) PublishesNothing() bool {
-	settings, isLocal := a.localConfig()
+	settings, isLocal := a.LocalConfig()
 	return isLocal && (settings.Unnamed() || settings.Share.PublishesNothing())
 }
 
@@ -131,8 +131,10 @@ func (a *App) AskOrganisation(flag string, mayAsk bool) (string, error) {
 func (a *App) ApplyConfig(conn *client.Conn) (whole bool, err error) {
 	if a.StartsDaemon() {
 		// Any request replaces a daemon that was started on demand with another configuration.
-		status, err := Call(a, Daemon.Status, &karasuv1.StatusRequest{})
-		if err != nil || status.GetIdleExitSeconds() > 0 {
+		if _, err := Call(a, Daemon.Status, &karasuv1.StatusRequest{}); err != nil {
+			return false, err
+		}
+		if h, err := a.LocateHome(); err != nil || (ondemand.Home{Home: h}).RunsOnDemand() {
 			return err == nil, err
 		}
 	}
@@ -161,7 +163,7 @@ func (a *App) NoteRecordsAge() {
 
 // NoteArriving says that a program's records are still arriving, for a command that does not state their age.
 func (a *App) NoteArriving() {
-	if settings, _ := a.localConfig(); !settings.HasJoined() {
+	if settings, _ := a.LocalConfig(); !settings.HasJoined() {
 		return
 	}
 	status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}) // the answer itself has been given
@@ -176,7 +178,7 @@ func (a *App) NoteArriving() {
 
 // NoteKeepsUsed says that a list of what the home stores is not all that the community has.
 func (a *App) NoteKeepsUsed() {
-	if settings, _ := a.localConfig(); !settings.Network.KeepsUsedOnly() {
+	if settings, _ := a.LocalConfig(); !settings.Network.KeepsUsedOnly() {
 		return
 	}
 	if status, _ := Call(a, Daemon.Status, &karasuv1.StatusRequest{}); status.GetKeepsUsedPrograms() {

@@ -122,6 +122,9 @@ func (h Home) Stop(ctx context.Context) (stopped bool, err error) {
 // Enter records that the calling daemon, which holds the home, was started on demand.
 func (h Home) Enter(stamp string) error { return os.WriteFile(h.runningFile(), []byte(stamp), 0o600) }
 
+// RunsOnDemand reports whether the daemon that has just answered was started on demand.
+func (h Home) RunsOnDemand() bool { return exists(h.runningFile()) }
+
 // AwaitExit returns the reason for which a daemon that was started on demand should exit. The daemon
 // then calls [Home.Leave], once it has released the home.
 func (h Home) AwaitExit(ctx context.Context, idle func() bool) (reason string) {

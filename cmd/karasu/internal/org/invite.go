@@ -3,7 +3,6 @@ package org
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
-	"github.com/karasu-project/karasu/store/commons"
 )
 
 // InviteCmd manages invitations to a circle.
@@ -35,6 +33,9 @@ type inviteCreateCmd struct {
 	Address []string      `help:"Set where others reach this daemon: HOST:PORT, wss://HOST or a multiaddr. Remembered for later invitations. Default: its announced addresses." placeholder:"ADDR"`
 	Valid   time.Duration `help:"Expire after this time, at most 90d. Default: 7d." default:"168h" placeholder:"TIME"`
 	Role    role          `help:"Grant this role: member, hub or admin. Default: member." placeholder:"ROLE"`
+	Org     string        `help:"With --circle, set the organisation name of a personal home that has none yet." placeholder:"NAME"`
+	Listen  []string      `help:"With --circle, make a personal home listen on this multiaddr. Default: TCP and QUIC on port 4747." placeholder:"ADDR"`
+	Yes     bool          `short:"y" help:"Found the circle in a personal home without asking."`
 	cmdutil.JSONFlag
 }
 
@@ -43,6 +44,9 @@ func (inviteCreateCmd) Help() string {
 	return `Prints a karasu join command to send privately: whoever runs it first becomes a member.
 This daemon must be running and reachable at that time, so it opens port 4747 unless
 config.toml sets network.listen.
+
+In a personal home, --circle first shows what will be published and which peers' records will be
+deleted, and asks for confirmation. That home's daemon then no longer exits when idle.
 
 Examples:
 
@@ -64,7 +68,7 @@ func (c inviteCreateCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
-	if err := c.found(a, conn); err != nil {
+	if err := c.foundIfNeeded(a, conn); err != nil {
 		return err
 	}
 	res, err := client.Service(conn, karasuv1connect.NewInvitationServiceClient).CreateInvitation(a.Ctx, connect.NewRequest(req))
@@ -93,60 +97,6 @@ func listensOnRandomPort(a *cmdutil.App) bool {
 	}
 	c, err := config.Load(home)
 	return err == nil && invite.AnyRandomPort(c.Network.Listen)
-}
-
-func (c inviteCreateCmd) found(a *cmdutil.App, conn *client.Conn) error {
-	res, err := client.Service(conn, karasuv1connect.NewKarasuServiceClient).ListMembers(a.Ctx, connect.NewRequest(&karasuv1.ListMembersRequest{}))
-	if err != nil {
-		return err
-	}
-	switch current := res.Msg.GetCircle(); {
-	case current != "" && (c.Circle == "" || c.Circle == current):
-		return nil
-	case current != "":
-		return cmdutil.Usagef("this daemon already belongs to circle %q; omit --circle", current)
-	case c.Circle == "":
-		return cmdutil.Usagef("this daemon is not in a circle yet; found one by adding --circle NAME")
-	case !commons.ValidCircle(c.Circle):
-		return cmdutil.Usagef("--circle must be 1 to %d characters of a-z, 0-9, '.' and '-': %q", commons.MaxCircle, c.Circle)
-	case a.API != "":
-		return cmdutil.Usagef("founding a circle changes config.toml; run this on the daemon's machine, without --api")
-	}
-	home, err := a.LocateHome()
-	if err != nil {
-		return err
-	}
-	status, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
-	if err != nil {
-		return err
-	}
-	hasPort := slices.ContainsFunc(status.GetAddresses(), func(address string) bool { return !strings.Contains(address, "/p2p-circuit") })
-	lasting := makesLasting(home)
-	removed, err := invite.Found(home, c.Circle, hasPort)
-	if err != nil {
-		return err
-	}
-	for _, address := range removed {
-		a.Note("removed bootstrap peer %s: it is not a member", report.Clean(address))
-	}
-	if len(removed) > 0 {
-		a.Note("what you have published there stays until it expires, and no retraction reaches it while this home is in the circle")
-	}
-	if lasting {
-		edit, err := home.PrepareEdit(config.LastingSetting(true))
-		if err != nil {
-			return err
-		}
-		if err := edit.Write(); err != nil {
-			return err
-		}
-		a.Note("your records now last five years, unless you retract them")
-	}
-	if err := client.ApplyCircle(a.Ctx, conn); err != nil {
-		return fmt.Errorf("the circle is saved in config.toml; restart the daemon and repeat this command: %w", err)
-	}
-	a.Note("founded circle %s; this daemon is its hub and now accepts members only", c.Circle)
-	return nil
 }
 
 func expiry(m *karasuv1.Invitation) string {
