@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -36,6 +37,10 @@ func (e *UnreachableError) Unwrap() error { return e.Err }
 func (c *Conn) Explain(err error) error {
 	if unreachable, ok := errors.AsType[*UnreachableError](err); ok {
 		return unreachable
+	}
+	if other, ok := errors.AsType[x509.HostnameError](err); ok {
+		return fmt.Errorf("the certificate of %s is for another address (%w), so no token was sent; "+
+			"if this address is forwarded to the daemon, have its operator set api.url to it and restart the daemon", c.address, other)
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return fmt.Errorf("cannot verify the certificate of %s (%w); run karasu login with its fingerprint, or set KARASU_CA_FILE", c.address, bad.Err)

@@ -41,6 +41,23 @@ func (c APIConfig) UsesOwnCertificate() bool {
 	return !listener.IsLoopback(host)
 }
 
+// ExposesTokens reports whether the API's clients may send their tokens over a network in clear text. An HTTPS address
+// in api.url states that a proxy encrypts them.
+func (c APIConfig) ExposesTokens() bool {
+	if c.TCP == "" || c.TLSCert != "" || c.UsesOwnCertificate() {
+		return false
+	}
+	stated, _ := url.Parse(c.URL)          // it has been validated
+	host, _, _ := net.SplitHostPort(c.TCP) // so has this
+	return stated.Scheme != "https" && !listener.IsLoopback(host) || IsClearText(c.URL)
+}
+
+// IsClearText reports whether requests to a URL cross a network without encryption.
+func IsClearText(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Scheme == "http" && !listener.IsLoopback(u.Hostname())
+}
+
 func (c APIConfig) validate() error {
 	if c.URL != "" {
 		u, err := url.Parse(c.URL)

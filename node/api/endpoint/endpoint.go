@@ -51,7 +51,7 @@ func Open(home config.Home, c config.Config) (e Endpoint, err error) {
 	}
 	stated, _ := url.Parse(c.API.URL) // it has been validated
 	e.own = authority.Certificate()
-	e.TLS, err = authority.TLSConfig(net.ParseIP(stated.Hostname()))
+	e.TLS, err = authority.TLSConfig(stated.Hostname())
 	return e, err
 }
 

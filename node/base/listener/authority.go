@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"golang.org/x/net/idna"
 )
 
 // Authority is a daemon's own certificate with its key. Clients trust it as their only root, and it signs a server
@@ -52,9 +54,14 @@ func ParseAuthority(text []byte) (*Authority, error) {
 // Certificate returns the public part, in DER.
 func (a *Authority) Certificate() []byte { return a.pair.Leaf.Raw }
 
-// TLSConfig returns the configuration of a server. A client sends no name if it has dialled an IP address, so it gets
-// a certificate for the connection's local address and for public, which may be nil. That is the address behind a NAT.
-func (a *Authority) TLSConfig(public net.IP) (*tls.Config, error) {
+// TLSConfig returns the configuration of a server. Its certificate has the name that a client has sent, and the
+// connection's local address. A client sends no name if it has dialled an IP address, and Java sends none that lacks
+// a dot. So the certificate also has public, the name or address under which the server is known, unless that is empty.
+func (a *Authority) TLSConfig(public string) (*tls.Config, error) {
+	public, err := idna.ToASCII(public) // a certificate has only ASCII names
+	if err != nil {
+		return nil, err
+	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -71,8 +78,10 @@ func (a *Authority) TLSConfig(public net.IP) (*tls.Config, error) {
 		if local, isTCP := hello.Conn.LocalAddr().(*net.TCPAddr); isTCP {
 			template.IPAddresses = []net.IP{local.IP}
 		}
-		if public != nil {
-			template.IPAddresses = append(template.IPAddresses, public)
+		if ip := net.ParseIP(public); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else if public != "" && public != hello.ServerName {
+			template.DNSNames = append(template.DNSNames, public)
 		}
 		cert, err := x509.CreateCertificate(rand.Reader, template, root, key.Public(), a.pair.PrivateKey)
 		// The root is sent too, so that a new client can find it by its fingerprint.

@@ -24,7 +24,7 @@ func newAuthority(t *testing.T) *Authority {
 
 func TestAnAuthorityIsValidUnderEveryNameOfItsServer(t *testing.T) {
 	own, other := newAuthority(t), newAuthority(t)
-	config, err := own.TLSConfig(net.ParseIP("192.0.2.7"))
+	config, err := own.TLSConfig("192.0.2.7")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,6 +48,29 @@ func TestAnAuthorityIsValidUnderEveryNameOfItsServer(t *testing.T) {
 		}
 		if err == nil {
 			_ = conn.Close()
+		}
+	}
+}
+
+// Java sends no server name that lacks a dot.
+func TestTheCertificateHasThePublicNameIfTheClientSendsNone(t *testing.T) {
+	client, server := net.Pipe()
+	defer func() { _, _ = client.Close(), server.Close() }()
+	for public, name := range map[string]string{"karasu": "karasu", "köln": "xn--kln-sna", "2001:db8::7": "2001:db8::7"} {
+		config, err := newAuthority(t).TLSConfig(public)
+		if err != nil {
+			t.Fatal(err)
+		}
+		served, err := config.GetCertificate(&tls.ClientHelloInfo{Conn: server})
+		if err != nil {
+			t.Fatal(err)
+		}
+		leaf, err := x509.ParseCertificate(served.Certificate[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := leaf.VerifyHostname(name); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -2,16 +2,20 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
+	"github.com/karasu-project/karasu/node/api"
 	"github.com/karasu-project/karasu/node/base/terminal"
+	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
@@ -30,13 +34,15 @@ type tokenCreateCmd struct {
 	Name  string        `arg:"" help:"Name of the token in lists and logs."`
 	Scope []string      `required:"" help:"Grant these scopes: report, read or admin, separated by commas; or only user." words:"report,read,admin,user" placeholder:"SCOPE"`
 	Valid time.Duration `help:"Expire after this time, such as 90d. Default: never." placeholder:"TIME"`
+	Yes   bool          `short:"y" help:"Create it without asking, even if it will cross the network in clear text."`
 	cmdutil.JSONFlag
 }
 
 // Help implements kong's interface for examples.
 func (tokenCreateCmd) Help() string {
 	return `Standard error has the command with which the token's holder logs in. The first token with the
-scope user enables the TCP API, on port 7747 and with TLS.
+scope user enables the TCP API, on port 7747 and with TLS. If the API serves plain HTTP beyond
+loopback, and api.url has no HTTPS address, the command asks first.
 
 Scopes:
 
@@ -56,6 +62,9 @@ func (c tokenCreateCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return err
 	}
+	if err := c.confirmClearText(a, service); err != nil {
+		return err
+	}
 	res, err := service.CreateToken(a.Ctx, connect.NewRequest(&karasuv1.CreateTokenRequest{
 		Name: c.Name, Scopes: c.Scope, ValidSeconds: int64(math.Ceil(c.Valid.Seconds())),
 	}))
@@ -71,6 +80,31 @@ func (c tokenCreateCmd) Run(a *cmdutil.App) error {
 	if endpoint := res.Msg.GetEndpoint(); endpoint != nil && !c.JSON {
 		a.Note("give %s the token and this command, which asks for it:", c.Name)
 		_, _ = fmt.Fprintln(a.Stderr, " ", loginCommand(endpoint)) // never wrapped, so that it can be copied
+	}
+	return nil
+}
+
+// confirmClearText asks before it lets a token be created that anyone on the network could read.
+func (c tokenCreateCmd) confirmClearText(a *cmdutil.App, service karasuv1connect.TokenServiceClient) error {
+	if c.Yes {
+		return nil
+	}
+	served, err := service.ListTokens(a.Ctx, connect.NewRequest(&karasuv1.ListTokensRequest{}))
+	if err != nil {
+		return err
+	}
+	// The daemon knows what it serves now, and config.toml what it will serve once it is enabled or restarted.
+	settings, _ := a.LocalConfig()
+	if slices.Contains(c.Scope, string(api.ScopeUser)) {
+		settings.API.TCP = cmp.Or(settings.API.TCP, config.SiteAPIAddress)
+	}
+	if !config.IsClearText(served.Msg.GetEndpoint().GetUrl()) && !settings.API.ExposesTokens() {
+		return nil
+	}
+	a.Note("the API serves plain HTTP, so anyone on the network could read this token. To switch to TLS, set plain_http = false under [api] " +
+		"and restart the daemon; existing clients then need the steps under \"Switch the API to TLS\" in the manual. If a proxy provides TLS, set api.url to its https address")
+	if !a.Confirm("Create the token anyway?") {
+		return errors.New("no token was created; add --yes to create it without a prompt")
 	}
 	return nil
 }
