@@ -116,7 +116,8 @@ func Fsck(ctx context.Context, dir, kind string, each func(r *Report, key, paylo
 	if _, sum, err := readFormat(dir); err == nil && sum == "" && rep.CleanShutdown {
 		rep.NothingSince = true
 	}
-	if rep.CleanShutdown && len(unnamed) > 0 {
+	// A kill during the shutdown can leave its mark in the log, and that log's table unlisted.
+	if rep.CleanShutdown && !rep.NothingSince && len(unnamed) > 0 {
 		rep.Problemf("the manifest does not list existing tables: %s", strings.Join(unnamed, ", "))
 	}
 	if done != nil && rep.Kind == kind {

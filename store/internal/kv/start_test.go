@@ -96,3 +96,16 @@ func TestDamagedTableIsRefusedAtStart(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestAKillWhileClosingIsNoDamage(t *testing.T) {
+	d := open(t, t.TempDir(), Options{})
+	fill(t, d)
+	set(t, d, cleanKey, "\x01")
+	dir := crashed(t, d)
+	if err := os.WriteFile(filepath.Join(dir, "000001.sst"), make([]byte, 4096), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if rep := check(t, dir); !rep.OK() {
+		t.Error(rep.Problems)
+	}
+}
