@@ -22,8 +22,6 @@ const (
 
 	// logbookFile had the trials of a search whose daemon was of release 0.8.0 or earlier.
 	logbookFile = "logbook"
-	// digestFile has the digest of the setup that a command of release 0.9.0 to 0.15.0 last copied into a journal.
-	digestFile = "digest"
 )
 
 // errJournalInUse postpones a migration, without being a failure.
@@ -34,7 +32,6 @@ var errJournalInUse = errors.New("a search is using the journal")
 //
 // Each step replaces one file atomically, and loses nothing if it meets today's files. That makes it safe to
 // interrupt, and to run beside other commands. It also lets a new spool get its stamp only from the second command.
-// A command of 0.15.0 can go on using a migrated spool, as it may on a site.
 func (s Spool) Migrate() error {
 	stamp := filepath.Join(s.dir, formatFile)
 	var format int
@@ -134,10 +131,6 @@ func unpackLogbook(dir string) error {
 	}
 	return os.RemoveAll(file)
 }
-
-// forgetDigest must precede a change of the copy. A command of 0.15.0 that shares the spool takes a copy that differs
-// from its digest for newer than the daemon's setup, and would overwrite that.
-func (c setupCopy) forgetDigest() error { return os.RemoveAll(filepath.Join(c.dir, digestFile)) }
 
 // remoteName returns the name of the spool for a daemon's URL, after which a slash makes no difference. Early releases
 // kept a spool for each spelling. Those stay where they are, since detached jobs write their logs to paths in them.

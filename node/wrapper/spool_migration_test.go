@@ -170,15 +170,3 @@ func TestTheMigrationCreatesNoSpoolAndKeepsALaterStamp(t *testing.T) {
 		t.Errorf("the format is %d: %v", format, err)
 	}
 }
-
-func TestANewCopyOfASetupHasNoStaleDigest(t *testing.T) {
-	spool := NewSpool(t.TempDir(), "")
-	file := filepath.Join(spool.journalDir("md"), digestFile)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("of the former copy"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	_, err := spool.Searched(t.Context(), daemonWithSetup{setup: &karasuv1.TrialSetup{Sizing: []byte(`{"MachineType":"batch"}`)}}, "md")
-	if _, missing := os.Stat(file); err != nil || missing == nil || !spool.copyOf("md").IsKnown() {
-		t.Errorf("got %v; the digest is gone: %t", err, missing != nil)
-	}
-}

@@ -122,8 +122,6 @@ func (d *Director) ReviewTrials(ctx context.Context, req *connect.Request[karasu
 		l := limits{state, s.logbook}
 		out.State, out.Listed, out.Best = state, jobs.FromConfigurations(gate.listed), l.best()
 		out.TimedOut, out.PostponedBelow = gate.timedOut(), uint32(gate.postponedBelow())
-		out.MaxCoreHours = l.terms().GetMaxCoreHours()
-		out.Repeats, out.BillingRates = l.terms().GetRepeats(), uint32(len(l.terms().GetScript().GetBillingRates()))
 		out.Concluded = l.end(gate, "", 0) == karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
 		for _, t := range claimedTrials(s.logbook) {
 			out.StopAfterSeconds[t.GetId()] = l.stopAfter(t)

@@ -24,7 +24,7 @@ func (s Service) GetJob(ctx context.Context, req *connect.Request[karasuv1.GetJo
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&karasuv1.GetJobResponse{Details: details, ReplacesSearches: true}), nil
+	return connect.NewResponse(&karasuv1.GetJobResponse{Details: details}), nil
 }
 
 func (s Service) describe(ctx context.Context, name string) (*karasuv1.JobDetails, error) {

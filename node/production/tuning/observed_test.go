@@ -12,9 +12,8 @@ import (
 )
 
 const (
-	unspecified = karasuv1.Conventions_CONVENTIONS_UNSPECIFIED
-	asWritten   = karasuv1.Conventions_CONVENTIONS_AS_WRITTEN
-	managed     = karasuv1.Conventions_CONVENTIONS_MANAGED
+	asWritten = karasuv1.Conventions_CONVENTIONS_AS_WRITTEN
+	managed   = karasuv1.Conventions_CONVENTIONS_MANAGED
 )
 
 func TestOnlyJobsWhoseSizeWasNeverAppliedAreMarked(t *testing.T) {
@@ -36,7 +35,7 @@ func TestOnlyJobsWhoseSizeWasNeverAppliedAreMarked(t *testing.T) {
 	}
 }
 
-// Each request is what some client sends for a job whose earlier runs had no confirmed size.
+// Each request is what karasu run sends for a job whose earlier runs had no confirmed size.
 func TestAnObservedJobIsNotResizedUntilItIsResumed(t *testing.T) {
 	t.Parallel()
 	own := &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: 32}
@@ -45,14 +44,9 @@ func TestAnObservedJobIsNotResizedUntilItIsResumed(t *testing.T) {
 		request *karasuv1.BeginRunRequest
 		want    string
 	}{
-		"sbatch":                            {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(true), Baseline: own, SizeUnstated: true}, none},
-		"sbatch of an unknown size":         {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(true)}, none},
-		"another command":                   {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(false), Baseline: own}, tuned},
-		"0.15.0, sbatch":                    {&karasuv1.BeginRunRequest{Baseline: own}, ownSize},
-		"0.15.0, sbatch of an unknown size": {&karasuv1.BeginRunRequest{}, none},
-		"0.15.0, with its spool's note":     {&karasuv1.BeginRunRequest{Conventions: asWritten, SizeUnconfirmed: true}, none},
-		"0.15.0, with --manage":             {&karasuv1.BeginRunRequest{Conventions: managed, Baseline: own}, tuned},
-		"0.15.0, a script":                  {&karasuv1.BeginRunRequest{SizeUnconfirmed: true, Baseline: own}, tuned},
+		"sbatch":                    {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(true), Baseline: own, SizeUnstated: true}, none},
+		"sbatch of an unknown size": {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(true)}, none},
+		"another command":           {&karasuv1.BeginRunRequest{SlurmWithoutPlaceholder: new(false), Baseline: own}, tuned},
 	} {
 		d := newDaily(t)
 		d.request.SizeUnconfirmed = true

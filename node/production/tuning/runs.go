@@ -102,7 +102,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		}
 	}
 	respond := func(out *karasuv1.BeginRunResponse) *connect.Response[karasuv1.BeginRunResponse] {
-		if l.withholdsSize(r) {
+		if l.keepsObserving(r) {
 			out.Configuration, out.Baseline, out.LastGood, out.BaselineFromSearch = nil, nil, nil, false
 		}
 		return connect.NewResponse(out)
@@ -250,7 +250,7 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 		return nil, err
 	}
 	status := s.jobs.Summary(job).GetStatus()
-	if l.withholdsSize(r.GetRun()) {
+	if l.keepsObserving(r.GetRun()) {
 		status = proto.CloneOf(status)
 		status.Baseline, status.LastGood, status.Pin = nil, nil, nil
 	}

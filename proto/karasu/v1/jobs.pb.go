@@ -154,12 +154,10 @@ func (x *GetJobRequest) GetWithoutPublication() bool {
 }
 
 type GetJobResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Details *JobDetails            `protobuf:"bytes,1,opt,name=details,proto3" json:"details,omitempty"`
-	// Always true. Without it, a command of release 0.15.0 deletes the trials of a search that it restarts.
-	ReplacesSearches bool `protobuf:"varint,2,opt,name=replaces_searches,json=replacesSearches,proto3" json:"replaces_searches,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Details       *JobDetails            `protobuf:"bytes,1,opt,name=details,proto3" json:"details,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetJobResponse) Reset() {
@@ -197,13 +195,6 @@ func (x *GetJobResponse) GetDetails() *JobDetails {
 		return x.Details
 	}
 	return nil
-}
-
-func (x *GetJobResponse) GetReplacesSearches() bool {
-	if x != nil {
-		return x.ReplacesSearches
-	}
-	return false
 }
 
 type JobDetails struct {
@@ -1099,10 +1090,9 @@ const file_karasu_v1_jobs_proto_rawDesc = "" +
 	"\fmachine_type\x18\x05 \x01(\tR\vmachineType\"R\n" +
 	"\rGetJobRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12/\n" +
-	"\x13without_publication\x18\x02 \x01(\bR\x12withoutPublication\"n\n" +
+	"\x13without_publication\x18\x02 \x01(\bR\x12withoutPublication\"Z\n" +
 	"\x0eGetJobResponse\x12/\n" +
-	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetails\x12+\n" +
-	"\x11replaces_searches\x18\x02 \x01(\bR\x10replacesSearches\"\xcc\x03\n" +
+	"\adetails\x18\x01 \x01(\v2\x15.karasu.v1.JobDetailsR\adetailsJ\x04\b\x02\x10\x03R\x11replaces_searches\"\xcc\x03\n" +
 	"\n" +
 	"JobDetails\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x124\n" +

@@ -1225,13 +1225,8 @@ type ReviewTrialsResponse struct {
 	TimedOut *LoggedTrial `protobuf:"bytes,7,opt,name=timed_out,json=timedOut,proto3" json:"timed_out,omitempty"`
 	// After a timeout in a study, sizes below this one wait for a run that shows that they can finish. 0 is none.
 	PostponedBelow uint32 `protobuf:"varint,8,opt,name=postponed_below,json=postponedBelow,proto3" json:"postponed_below,omitempty"`
-	// Those of the terms. A command of release 0.15.0 checks that they were applied.
-	Repeats      uint32  `protobuf:"varint,120,opt,name=repeats,proto3" json:"repeats,omitempty"`
-	MaxCoreHours float64 `protobuf:"fixed64,121,opt,name=max_core_hours,json=maxCoreHours,proto3" json:"max_core_hours,omitempty"`
-	// The number of billing rates in the terms, which such a command checks too.
-	BillingRates  uint32 `protobuf:"varint,140,opt,name=billing_rates,json=billingRates,proto3" json:"billing_rates,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReviewTrialsResponse) Reset() {
@@ -1316,27 +1311,6 @@ func (x *ReviewTrialsResponse) GetTimedOut() *LoggedTrial {
 func (x *ReviewTrialsResponse) GetPostponedBelow() uint32 {
 	if x != nil {
 		return x.PostponedBelow
-	}
-	return 0
-}
-
-func (x *ReviewTrialsResponse) GetRepeats() uint32 {
-	if x != nil {
-		return x.Repeats
-	}
-	return 0
-}
-
-func (x *ReviewTrialsResponse) GetMaxCoreHours() float64 {
-	if x != nil {
-		return x.MaxCoreHours
-	}
-	return 0
-}
-
-func (x *ReviewTrialsResponse) GetBillingRates() uint32 {
-	if x != nil {
-		return x.BillingRates
 	}
 	return 0
 }
@@ -1820,7 +1794,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x13ReviewTrialsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12\x18\n" +
-	"\arunning\x18\x03 \x03(\tR\arunning\"\xe1\x04\n" +
+	"\arunning\x18\x03 \x03(\tR\arunning\"\xb7\x04\n" +
 	"\x14ReviewTrialsResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x120\n" +
 	"\x06listed\x18\x02 \x03(\v2\x18.karasu.v1.ConfigurationR\x06listed\x12)\n" +
@@ -1829,13 +1803,10 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\breleased\x18\x05 \x03(\v2\x16.karasu.v1.LoggedTrialR\breleased\x12\x1c\n" +
 	"\tconcluded\x18\x06 \x01(\bR\tconcluded\x123\n" +
 	"\ttimed_out\x18\a \x01(\v2\x16.karasu.v1.LoggedTrialR\btimedOut\x12'\n" +
-	"\x0fpostponed_below\x18\b \x01(\rR\x0epostponedBelow\x12\x18\n" +
-	"\arepeats\x18x \x01(\rR\arepeats\x12$\n" +
-	"\x0emax_core_hours\x18y \x01(\x01R\fmaxCoreHours\x12$\n" +
-	"\rbilling_rates\x18\x8c\x01 \x01(\rR\fbillingRates\x1aC\n" +
+	"\x0fpostponed_below\x18\b \x01(\rR\x0epostponedBelow\x1aC\n" +
 	"\x15StopAfterSecondsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xb9\x01\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01J\x04\bx\x10yJ\x04\by\x10zJ\x06\b\x8c\x01\x10\x8d\x01R\arepeatsR\x0emax_core_hoursR\rbilling_rates\"\xb9\x01\n" +
 	"\x11ClaimTrialRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12\x19\n" +

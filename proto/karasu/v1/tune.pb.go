@@ -258,7 +258,7 @@ type BeginRunRequest struct {
 	// Absent if the client can apply every size that the catalog allows. Each request replaces the last.
 	// In the report of a Slurm job that is never resized, its only size is what Slurm has allocated.
 	PossibleSizes *PossibleSizes `protobuf:"bytes,27,opt,name=possible_sizes,json=possibleSizes,proto3" json:"possible_sizes,omitempty"`
-	// Releases 0.7.0 to 0.15.0 of karasu run sent and stored this. It only shows which jobs they observed.
+	// Releases 0.7.0 to 0.15.0 of karasu run stored this. Only the migration reads it, to find the jobs that they observed.
 	Conventions Conventions `protobuf:"varint,70,opt,name=conventions,proto3,enum=karasu.v1.Conventions" json:"conventions,omitempty"`
 	// The command is sbatch, srun or salloc without a placeholder, so it runs unchanged if the answer has no
 	// configuration. Only karasu run states this.
