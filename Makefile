@@ -10,7 +10,7 @@ export RAPID_SEED ?= 1
 
 # The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
 # save time and cost little memory. Benchmarks keep Go's default.
-build vet lint lint-actions generate test test-all race race-daemon compat kubernetes: export GOGC ?= 400
+build vet lint lint-actions generate test test-all race race-daemon compat homes kubernetes: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 6GiB
 
 .PHONY: ci tidy fmt vet lint lint-web generate generated test test-all race demo fuzz bench build kubernetes compat reference
@@ -113,15 +113,23 @@ test-all:
 skips:
 	go run ./scripts/skips scripts/allowed-skips.txt bin/test-all.json
 
-# The programs, the schema and a peer of the latest release, and the homes and backups of the oldest and the latest.
+# The programs, the schema, the homes and a peer of the latest release.
 compat:
 	scripts/compat/check
 
-# The same with the homes and backups of every release, and Lightning. Run it before a release, and before you submit a change to stored data.
+# The same with new homes of every release, and Lightning. Run it before a release, and before you submit a change to stored data.
 .PHONY: compat-all
 compat-all:
 	KARASU_ALL_RELEASES=1 $(MAKE) compat
 	$(MAKE) lightning
+
+# Writes the archives that cmd/karasu/e2e/testdata/homes lacks, with the latest release's binary, or with that of every
+# release if KARASU_ALL_RELEASES is set. Needs root, for network namespaces.
+.PHONY: homes
+homes:
+	scripts/compat/build bin/releases
+	KARASU_RELEASED=$(CURDIR)/bin/releases KARASU_REQUIRE_NAMESPACES=1 \
+		go test -count=1 -parallel 4 -timeout 60m -run '^TestReleased' ./cmd/karasu/e2e -args -keep-homes
 
 # The controller against a real API server and etcd, which are built once, and as Kubeflow's SDK sees it.
 KUBEFLOW ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/kubeflow

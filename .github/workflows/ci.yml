@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # make compat builds the releases
+          fetch-depth: 0 # make compat builds the latest release
           persist-credentials: false
       - name: Prepare the container
         run: |

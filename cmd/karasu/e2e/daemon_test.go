@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -82,7 +81,7 @@ func (o *organisation) start() {
 func (o *organisation) launch(flags ...string) {
 	o.t.Helper()
 	o.log = &safeBuffer{}
-	args := slices.Concat(o.inside, []string{o.program, "daemon"}, flags)
+	args := append(o.commandLine("daemon"), flags...)
 	o.cmd = exec.Command(args[0], args[1:]...)
 	o.cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home)
 	o.cmd.Stderr = o.log
@@ -122,7 +121,7 @@ func (o *organisation) runInput(stdin string, args ...string) (stdout, stderr st
 	ctx, cancel := context.WithTimeout(context.Background(), waitLimit)
 	defer cancel()
 	var out, errs bytes.Buffer
-	args = slices.Concat(o.inside, []string{o.program}, args)
+	args = o.commandLine(args...)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home, "GOGC="+clitest.CommandGOGC)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &out, &errs

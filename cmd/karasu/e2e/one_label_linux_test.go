@@ -74,17 +74,19 @@ func TestTwoHomesShareAStudyInSevenCommands(t *testing.T) {
 
 // That release kept a study private that named only its program.
 func TestReleasedStudyWithOneLabelStaysPrivateUntilItIsApproved(t *testing.T) {
-	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+	withKeptRelease(t, "0.15.0", func(t *testing.T, r release, o *organisation) {
 		study := threadedStudy(t, "pack", "--algorithm", "xz", "--nodes", "1,2")
 		isPublished := func() bool {
 			o.must("share", "publish")
 			return strings.Contains(o.must("records", "list"), "/xz")
 		}
-		o.configure("released", "")
+		usedBy(r, func() {
+			o.configure("released", "")
+			o.start()
+			o.must(study...)
+			o.must("share", "approve", "--future", "--yes")
+		}, o)
 		o.start()
-		o.must(study...)
-		o.must("share", "approve", "--future", "--yes")
-		o.upgrade()
 		if isPublished() {
 			t.Fatal("the upgrade has published the study")
 		}

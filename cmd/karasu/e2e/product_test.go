@@ -45,7 +45,7 @@ func installCommand(path string) *exec.Cmd {
 	const product = "github.com/karasu-project/karasu/cmd/karasu"
 	const ldflags = "-ldflags=-X " + product + "/internal/cmdutil.PricesAsOf=" + clitest.PricesAsOf
 	// Unlike go build, go run caches the executable, so the same source is linked only once.
-	return exec.Command("go", "run", ldflags, "-exec", "cp", product, path)
+	return exec.Command("go", "run", "-tags=testclock", ldflags, "-exec", "cp", product, path)
 }
 
 // dependOnProduct keeps go test from reusing a result after the product has changed. Its cache sees nothing

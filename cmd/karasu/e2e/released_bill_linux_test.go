@@ -59,8 +59,8 @@ func TestReleasedSearchesKeepTheirResultsUnlessTheBillRefutesThem(t *testing.T) 
 					return
 				}
 				j := installReleasedJob(t, o, uint64(seed), func(i int, p *billedPartition) { p.cpu = 1 + 9*i })
-				want := resultIn(j.search("--min-runs 9"))
-				o.upgrade()
+				want := used(r, func() string { return resultIn(j.search("--min-runs 9")) }, o)
+				o.start()
 				if got := resultIn(o.line("search status --job md")); got != want || want == "" {
 					t.Errorf("the upgrade has changed %q to %q", want, got)
 				}
@@ -70,7 +70,7 @@ func TestReleasedSearchesKeepTheirResultsUnlessTheBillRefutesThem(t *testing.T) 
 					t.Errorf("repeating the search has changed %q to %q", want, got)
 				}
 				t.Log(want, got, j.answers())
-			})
+			}, "0.14.0")
 		})
 	}
 }

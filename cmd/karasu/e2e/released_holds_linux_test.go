@@ -12,14 +12,16 @@ import (
 )
 
 func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
-	sinceRelease(t, "0.11.0", testHoldsOutlastAnUpgrade)
+	sinceRelease(t, "0.11.0", testHoldsOutlastAnUpgrade, "0.11.0", "0.12.0", "0.15.0")
 }
 
 // testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job, and neither does a later start.
-func testHoldsOutlastAnUpgrade(_ *testing.T, _ release, o *organisation) {
+func testHoldsOutlastAnUpgrade(_ *testing.T, r release, o *organisation) {
+	before := used(r, func() []string {
+		o.start()
+		return o.importDoubtfulJobs("mpi")
+	}, o)
 	o.start()
-	before := o.importDoubtfulJobs("mpi")
-	o.upgrade()
 	o.expectPublishedJobs(before)
 	o.stop()
 	o.start()
@@ -28,29 +30,34 @@ func testHoldsOutlastAnUpgrade(_ *testing.T, _ release, o *organisation) {
 
 // Release 0.14.0 made vllm well known, and so judges its curves by other rules.
 func TestReleasedHoldsOutlastANewStyleOfTheirFramework(t *testing.T) {
-	withRelease(t, "0.13.0", func(t *testing.T, _ release, o *organisation) {
-		o.start()
-		user := person{organisation: o}
-		for i, framework := range []string{"vllm", "llama.cpp", "openmm", "spark"} {
-			labels := fmt.Sprintf(" --job j%d --infrastructure aws-ec2 --framework %s --algorithm chat", 1000+i, framework)
-			user.line("search start --machine-types m5.xlarge --nodes 1,2,4 --target 3h" + labels)
-			for _, nodes := range []int{1, 2, 4} {
-				user.line(fmt.Sprintf("search report --job j%d --config %dxm5.xlarge --runtime %d", 1000+i, nodes, 100+9600/nodes))
+	withKeptRelease(t, "0.13.0", func(t *testing.T, r release, o *organisation) {
+		before := used(r, func() []string {
+			o.start()
+			user := person{organisation: o}
+			for i, framework := range []string{"vllm", "llama.cpp", "openmm", "spark"} {
+				labels := fmt.Sprintf(" --job j%d --infrastructure aws-ec2 --framework %s --algorithm chat", 1000+i, framework)
+				user.line("search start --machine-types m5.xlarge --nodes 1,2,4 --target 3h" + labels)
+				for _, nodes := range []int{1, 2, 4} {
+					user.line(fmt.Sprintf("search report --job j%d --config %dxm5.xlarge --runtime %d", 1000+i, nodes, 100+9600/nodes))
+				}
+				later := time.Now().Add(time.Minute).Unix()
+				table := writeFile(t, t.TempDir(), "later.csv", fmt.Sprintf("nodes,runtime_s,start\n8,9,%d\n16,8,%[1]d\n", later))
+				user.line("import csv --machine-type m5.xlarge " + table + labels)
 			}
-			later := time.Now().Add(time.Minute).Unix()
-			table := writeFile(t, t.TempDir(), "later.csv", fmt.Sprintf("nodes,runtime_s,start\n8,9,%d\n16,8,%[1]d\n", later))
-			user.line("import csv --machine-type m5.xlarge " + table + labels)
-		}
-		before := o.importDoubtfulJobs("vllm")
-		o.upgrade()
+			return o.importDoubtfulJobs("vllm")
+		}, o)
+		o.start()
 		o.expectPublishedJobs(before)
 	})
 }
 
 // importDoubtfulJobs imports jobs of which each release holds some, and returns those that it publishes.
 func (o *organisation) importDoubtfulJobs(framework string) (published []string) {
-	const changing, weekly = 400, 35
-	const jobs = changing + weekly
+	changing, weekly := 400, 35
+	if *keepsHomes { // these fit into an archive, and include jobs that only 0.11.0 or only 0.12.0 holds
+		changing, weekly = 40, 14
+	}
+	jobs := changing + weekly
 	table := writeFile(o.t, o.t.TempDir(), "runs.csv", historiesWithArguments(changing)+historiesWithWeeklyLoads(changing, weekly))
 	o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", framework, "--algorithm", "solver", "--machine-type", "m5.xlarge")
 	o.must("share", "publish")

@@ -7,7 +7,9 @@ import (
 	"testing"
 )
 
-func TestReleasedImportsCanBeRepeated(t *testing.T) { sinceRelease(t, "0.1.0", testRepeatedImports) }
+func TestReleasedImportsCanBeRepeated(t *testing.T) {
+	sinceRelease(t, "0.1.0", testRepeatedImports, "0.1.0", "0.5.0", "0.15.0")
+}
 
 // scheduledTables returns tables whose last column holds outcomes, or only looks as if it did. Release 0.5.0
 // read both kinds as outcomes. Each table comes with and without the start times that identify its rows.
@@ -26,25 +28,24 @@ func scheduledTables() (tables []string) {
 	return tables
 }
 
-func testRepeatedImports(t *testing.T, _ release, o *organisation) {
+func testRepeatedImports(t *testing.T, r release, o *organisation) {
 	importAll := func() {
 		for _, table := range scheduledTables() {
 			o.importTable(table)
 		}
 	}
-	o.configure("released", "[share]\npolicy = \"off\"\n")
-	o.start()
-	importAll()
-	want := o.answer("runs list")
-	o.stop()
-
-	o.program = binary
+	want := used(r, func() any {
+		o.configure("released", "[share]\npolicy = \"off\"\n")
+		o.start()
+		importAll()
+		return o.answer("runs list")
+	}, o)
 	o.start()
 	importAll()
 	covers(t, "runs", want, o.answer("runs list"), true)
 }
 
-func TestReleasedHistories(t *testing.T) { sinceRelease(t, "0.5.0", testGrowingHistories) }
+func TestReleasedHistories(t *testing.T) { sinceRelease(t, "0.5.0", testGrowingHistories, "0.15.0") }
 
 // history is a nightly job's table, in which each run has a runtime of its own.
 type history struct {
@@ -74,7 +75,7 @@ func (o *organisation) importDays(h history, days int, flags string) {
 }
 
 // However the maps and the time zone change after an upgrade, no row is rejected, doubled, or newly stored as a false success.
-func testGrowingHistories(t *testing.T, _ release, o *organisation) {
+func testGrowingHistories(t *testing.T, r release, o *organisation) {
 	random := rand.New(rand.NewPCG(1, 2))
 	oneOf := func(flags ...string) string { return flags[random.IntN(len(flags))] }
 	zone := func() string { return " --timezone " + oneOf("UTC", "Europe/Berlin", "America/New_York") }
@@ -90,14 +91,20 @@ func testGrowingHistories(t *testing.T, _ release, o *organisation) {
 		}
 		return n
 	}
-	o.configure("released", "[share]\npolicy = \"off\"\n")
-	o.start()
 	var histories []history
+	var firstFlags []string
 	for i := range 12 {
 		histories = append(histories, newHistory(fmt.Sprint("job", i), random))
-		o.importDays(histories[i], 12, zone()+" --ignore rows"+oneOf(" --ignore full", " --map full=arg.full"))
+		firstFlags = append(firstFlags, zone()+" --ignore rows"+oneOf(" --ignore full", " --map full=arg.full"))
 	}
-	o.upgrade()
+	usedBy(r, func() {
+		o.configure("released", "[share]\npolicy = \"off\"\n")
+		o.start()
+		for i, h := range histories {
+			o.importDays(h, 12, firstFlags[i])
+		}
+	}, o)
+	o.start()
 	for _, h := range histories {
 		inherited := falseSuccesses(h, 12)
 		for _, days := range []int{12, 18, 24, 30} {

@@ -27,21 +27,27 @@ type phase struct {
 }
 
 func TestReleasedHomeSurvivesKillsOfItsMigration(t *testing.T) {
-	sinceRelease(t, "0.1.0", testKilledMigration)
+	sinceRelease(t, "0.1.0", testKilledMigration, "0.1.0", "0.7.0", "0.15.0")
 }
 
 // testKilledMigration compares a home whose upgrade is killed again and again with a copy whose upgrade is not.
 func testKilledMigration(t *testing.T, r release, o *organisation) {
-	o.useWhatNeedsMigrating(r)
-	runs, published := o.answer("runs list"), o.settledPreview().bySlot()
-	o.stop()
+	type reported struct {
+		Runs      any
+		Published map[string]publishedRecord
+	}
+	released := o.program
+	was := used(r, func() reported {
+		o.useWhatNeedsMigrating(r)
+		return reported{o.answer("runs list"), o.settledPreview().bySlot()}
+	}, o)
 
 	twin := o.upgradedCopy()
 	phases := twin.timeFirstStart()
 	want := twin.migratedState(r)
 	twin.stop()
 
-	random := rand.New(rand.NewPCG(*killSeed, uint64(indexOfRelease(r.version))))
+	random := rand.New(rand.NewPCG(*killSeed, uint64(slices.Index(versions, r.version))))
 	killed := o.killDuringUpgrade(phases, random)
 	killed.start()
 	computationTimes := cmpopts.IgnoreMapEntries(func(key string, _ any) bool { return key == computationTime })
@@ -49,13 +55,16 @@ func testKilledMigration(t *testing.T, r release, o *organisation) {
 		t.Errorf("the kills have changed the home (-uninterrupted +killed):\n%s", diff)
 	}
 	for slot := range killed.settledPreview().bySlot() {
-		if _, wasPublished := published[slot]; !wasPublished {
+		if _, wasPublished := was.Published[slot]; !wasPublished {
 			t.Errorf("the upgrade has published %s", slot)
 		}
 	}
 	killed.stop()
 	killed.must("fsck")
-	covers(t, "rolled back", runs, killed.rollBack(o.program).answer("runs list"), true)
+	if r.isKept && r.version == "0.15.0" { // today's binary restores the backup, and migrates that too
+		expectCPUsAsAllocations(t, was.Runs)
+	}
+	covers(t, "rolled back", was.Runs, killed.rollBack(released).answer("runs list"), true)
 }
 
 // useWhatNeedsMigrating starts a release's daemon, and gives each migration that applies to the release some data.
@@ -76,7 +85,7 @@ func (o *organisation) useWhatNeedsMigrating(r release) {
 	}
 	if !r.isBefore("0.15.0") {
 		o.stop()
-		o.useBillsShortagesAndDumps()
+		o.useBillsShortagesAndDumps(o.installBilledJob())
 	}
 	o.line("share publish")
 }
@@ -138,8 +147,9 @@ func (o *organisation) killIn(phases []phase, index int, delay time.Duration) (r
 // killDuringUpgrade returns a copy of a home whose daemon was killed at a random point in half of the phases. A kill
 // may come later than it was meant to. If the log shows too few within the migrations, another copy gets the next draws.
 func (o *organisation) killDuringUpgrade(phases []phase, random *rand.Rand) *organisation {
-	const attempts, minKills = 8, 3
+	const attempts = 8
 	lastMigration := len(phases) - 2
+	minKills := min(3, lastMigration/4) // the latest release's home needs few migrations
 	for range attempts {
 		home, kills := o.upgradedCopy(), 0
 		for _, index := range slices.Sorted(slices.Values(random.Perm(len(phases))[:len(phases)/2])) {

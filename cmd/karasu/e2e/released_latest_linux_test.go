@@ -9,7 +9,7 @@ import (
 
 // Release 0.15.0 added billing rates, costs in hours, second choices, the layouts of scripts, and dumps with GPUs.
 func TestReleasedBillsShortagesLayoutsAndDumpsAreKept(t *testing.T) {
-	sinceRelease(t, "0.15.0", testBillsShortagesLayoutsAndDumpsAreKept)
+	sinceRelease(t, "0.15.0", testBillsShortagesLayoutsAndDumpsAreKept, "0.15.0")
 }
 
 // rentedSeconds makes g4dn.xlarge the cheapest type, and g6.xlarge the second choice.
@@ -21,13 +21,18 @@ const gpuDump = "JobID|JobName|Partition|State|Start|Elapsed|NNodes|NCPUS|AllocT
 	"2|train|accel|COMPLETED|2026-03-02T10:00:00|01:05:00|1|16|cpu=16,gres/gpu:a100=2,gres/gpu=2,node=1\n" +
 	"3|train|accel|COMPLETED|2026-03-03T10:00:00|04:30:00|1|8|cpu=8,gres/gpu:v100=1,gres/gpu=1,node=1\n"
 
-// useBillsShortagesAndDumps starts a home's daemon, and gives it five jobs. Slurm bills md, the search of flow has
+// installBilledJob starts a home's daemon beside a Slurm whose partitions have different rates.
+func (o *organisation) installBilledJob() *billedJob {
+	const countsNodes = 1
+	md := installReleasedJob(o.t, o, countsNodes, func(i int, p *billedPartition) { p.cpu = 1 + 9*i })
+	md.hasAnyUnit = false
+	return md
+}
+
+// useBillsShortagesAndDumps gives a home five jobs. Slurm bills md, the search of flow has
 // stored its layout, and bert has had a night on its second choice. The others come from dumps: train without a machine
 // type, and infer with one.
-func (o *organisation) useBillsShortagesAndDumps() (md *billedJob) {
-	const countsNodes = 1
-	md = installReleasedJob(o.t, o, countsNodes, func(i int, p *billedPartition) { p.cpu = 1 + 9*i })
-	md.hasAnyUnit = false
+func (o *organisation) useBillsShortagesAndDumps(md *billedJob) {
 	md.search("--min-runs 9")
 	md.night()
 	md.night()
@@ -43,7 +48,6 @@ func (o *organisation) useBillsShortagesAndDumps() (md *billedJob) {
 	labelled := writeFile(o.t, o.t.TempDir(), "dump.csv", strings.ReplaceAll(gpuDump, "train", "infer"))
 	o.line("import csv " + labelled + " --infrastructure aws-ec2 --framework pytorch --algorithm bert --machine-type p4d.24xlarge")
 	o.line("share publish")
-	return md
 }
 
 const searchedLayout = "--ntasks-per-node=16"
@@ -70,11 +74,29 @@ func (u *tenant) takesItsSecondChoice() {
 	}
 }
 
-func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, _ release, o *organisation) {
-	md := o.useBillsShortagesAndDumps()
+// expectCPUsAsAllocations edits the runs that 0.15.0 has listed. It kept the CPUs of an unlabelled run on GPUs as a second
+// size, and they must now be in the run's allocation.
+func expectCPUsAsAllocations(t *testing.T, list any) {
+	t.Helper()
+	var cpus []float64
+	for _, run := range list.(object)["runs"].([]any) {
+		run := run.(object)
+		if size, hasCPUs := run["size_without_gpus"].(object); hasCPUs {
+			cpus = append(cpus, size["scale_out"].(float64))
+			run["allocation"] = object{"cpus": size["scale_out"]}
+		}
+		delete(run, "size_without_gpus")
+	}
+	if slices.Sort(cpus); !slices.Equal(cpus, []float64{8, 8, 16}) {
+		t.Errorf("the release has stored the CPUs %v, want those of the dump", cpus)
+	}
+}
+
+func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, r release, o *organisation) {
+	md := o.installBilledJob()
 	// Each query has a text which shows that the release has stored the fact.
 	queries := map[string][]string{
-		"runs list":                        {"gpu_model:a100", "size_without_gpus"},
+		"runs list":                        {"gpu_model:a100"},
 		"jobs list":                        {"bert"},
 		"search list":                      {"billing-hours"},
 		"records list --topic aws-ec2/*/*": {"aws-ec2/pytorch/bert"},
@@ -88,22 +110,32 @@ func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, _ release, o *organi
 		"tune status --job bert":           {"second choice"},
 		"recommend --job train":            {"gpu_hours"},
 	}
-	want := object{}
+	type reported struct {
+		Answers object
+		Options string
+	}
+	was := used(r, func() reported {
+		o.useBillsShortagesAndDumps(md)
+		was := reported{object{}, o.line(optionsOfMD)}
+		for query := range queries {
+			was.Answers[query] = o.answer(query)
+		}
+		noticesOtherLayout(o, md.folder)
+		o.backUp()
+		return was
+	}, o)
+	want, options := was.Answers, was.Options
 	for query, texts := range queries {
-		want[query] = o.answer(query)
 		for _, text := range texts {
 			if !strings.Contains(fmt.Sprint(want[query]), text) {
 				t.Errorf("the release's %s lacks %q: %v", query, text, want[query])
 			}
 		}
 	}
-	for _, run := range want["runs list"].(object)["runs"].([]any) {
-		delete(run.(object), "size_without_gpus") // an allocation has taken its place
+	if r.isBefore("0.16.0") {
+		expectCPUsAsAllocations(t, want["runs list"])
 	}
-	options := o.line(optionsOfMD)
-	noticesOtherLayout(o, md.folder)
 	o.upgradeAndRestore(func(name string, home *organisation) {
-		home.inside = o.inside
 		for query, answer := range want {
 			covers(t, name+": "+query, answer, home.answer(query), true)
 		}
@@ -142,7 +174,7 @@ func TestReleasedDaemonRollsBackOnlyFromTheAutomaticBackup(t *testing.T) {
 		o.stop()
 
 		o.program = released
-		person{organisation: o}.types("daemon", "", 5, "private/3")
+		person{organisation: o}.types("daemon", "", 5, "private/4")
 		old := o.rollBack(released)
 		for query, answer := range want {
 			covers(t, "rolled back: "+query, answer, old.answer(query), true)

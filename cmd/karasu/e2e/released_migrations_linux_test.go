@@ -12,19 +12,23 @@ import (
 
 // useRelease replaces the program of a home whose daemon is stopped.
 func (o *organisation) useRelease(version string) {
-	o.program = filepath.Join(os.Getenv("KARASU_RELEASED"), version, "karasu")
+	o.program = programOf(version)
 }
 
-// startWithOversizedJob starts the daemon with the history of a Slurm job that tuning would shrink. It returns a
-// function that runs the job twice with the home's program, and reports whether either run was resized.
-func (o *organisation) startWithOversizedJob() (isResized func() bool) {
-	_, submitted := o.useSlurmStandIns()
+// startWithOversizedJob starts the daemon with the history of a Slurm job that tuning would shrink.
+func (o *organisation) startWithOversizedJob() {
 	o.start()
 	history := "infrastructure,framework,algorithm,job,machine_type,nodes,runtime_s,start\n"
 	for day := range 10 {
 		history += fmt.Sprintf("aws-ec2,mpi,foam,foam,m5.xlarge,4,%d,%d\n", 600+day, time.Now().AddDate(0, 0, day-10).Unix())
 	}
 	o.importTable(history)
+}
+
+// submitsOversizedJob returns a function that runs that job twice with the home's program, and reports whether either
+// run was resized.
+func (o *organisation) submitsOversizedJob() (isResized func() bool) {
+	_, submitted := o.useSlurmStandIns()
 	return func() bool {
 		o.t.Helper()
 		submitted()
@@ -41,49 +45,45 @@ func (o *organisation) startWithOversizedJob() (isResized func() bool) {
 	}
 }
 
-func TestReleasedObservedJobWaitsForResume(t *testing.T) { withRelease(t, "0.5.0", testObservedJob) }
+func TestReleasedObservedJobWaitsForResume(t *testing.T) {
+	withKeptRelease(t, "0.5.0", testObservedJob)
+}
 
 // Release 0.15.0 has stored that the job is only observed, both in the daemon and in the spool.
 func TestReleasedJobWithStoredConventionsWaitsForResume(t *testing.T) {
-	withRelease(t, "0.15.0", testObservedJob)
+	withKeptRelease(t, "0.15.0", testObservedJob)
 }
 
 func testObservedJob(t *testing.T, r release, o *organisation) {
 	const (
-		latest   = "0.15.0"
 		submits  = "run --job plain --baseline 2xm5.xlarge -- sbatch --parsable --nodes {nodes} --wrap true"
 		withText = "run --job text --baseline 2xm5.xlarge --no-detached -- echo out-{trial} {nodes}"
 	)
-	isResized := o.startWithOversizedJob()
+	isResized, storesConventions := o.submitsOversizedJob(), r.version == "0.15.0"
 	staysObserved := func(under string) {
 		t.Helper()
 		if isResized() {
 			t.Errorf("the job is resized under %s", under)
 		}
 	}
-	if r.version == latest { // it takes a job that has run as a script for one of 0.5.0
-		o.line("run --job foam --target 2h -- true")
-	}
-	staysObserved("its own release")
-	o.line(submits)
-	o.line(withText)
-	if r.version == latest {
-		o.stop()
-		o.program = binary
+	usedBy(r, func() {
+		o.startWithOversizedJob()
+		if storesConventions { // it takes a job that has run as a script for one of 0.5.0
+			o.line("run --job foam --target 2h -- true")
+		}
+		staysObserved("its own release")
+		o.line(submits)
+		o.line(withText)
+	}, o)
+	if storesConventions {
 		staysObserved("today's command, before the daemon has started")
-		o.start()
-	} else {
-		o.upgrade()
 	}
-
-	o.useRelease(latest)
-	staysObserved("the latest release's command")
+	o.start()
+	staysObserved("today's command")
 	if err := os.RemoveAll(filepath.Join(o.home, "spool")); err != nil {
 		t.Fatal(err)
 	}
 	staysObserved("that command on another host")
-	o.program = binary
-	staysObserved("today's command")
 	o.stop()
 	staysObserved("an outage")
 	o.start()
@@ -104,10 +104,13 @@ func testObservedJob(t *testing.T, r release, o *organisation) {
 }
 
 func TestReleasedTunedSlurmJobStaysTuned(t *testing.T) {
-	sinceRelease(t, "0.6.0", func(t *testing.T, _ release, o *organisation) {
-		isResized := o.startWithOversizedJob()
-		before := isResized()
-		if o.upgrade(); !before || !isResized() {
+	sinceRelease(t, "0.6.0", func(t *testing.T, r release, o *organisation) {
+		isResized := o.submitsOversizedJob()
+		before := used(r, func() bool {
+			o.startWithOversizedJob()
+			return isResized()
+		}, o)
+		if o.start(); !before || !isResized() {
 			t.Errorf("the job is not resized both before and after the upgrade; before: %t", before)
 		}
 		for _, option := range []string{"--hold", "--begin=tomorrow"} {
@@ -115,7 +118,7 @@ func TestReleasedTunedSlurmJobStaysTuned(t *testing.T) {
 				t.Errorf("with %s, got %q instead of the job's ID", option, out)
 			}
 		}
-	})
+	}, "0.6.0", "0.15.0")
 }
 
 // Up to release 0.15.0, such a job was taken for one that an earlier release had only observed.
@@ -139,14 +142,16 @@ func TestAJobThatMovesFromAScriptToSlurmIsNotOnlyObserved(t *testing.T) {
 
 // The home has already inherited the holds of all releases when one of them raises new ones.
 func TestReleasedHoldsOfADowngradeOutlastTheUpgrade(t *testing.T) {
-	withRelease(t, "0.12.0", func(_ *testing.T, _ release, o *organisation) {
-		o.useRelease("0.15.0")
+	withKeptRelease(t, "0.12.0", func(_ *testing.T, r release, o *organisation) {
+		before := used(r, func() []string {
+			o.useRelease("0.15.0")
+			o.start()
+			o.stop()
+			o.useRelease("0.12.0")
+			o.start()
+			return o.importDoubtfulJobs("mpi")
+		}, o)
 		o.start()
-		o.stop()
-		o.useRelease("0.12.0")
-		o.start()
-		before := o.importDoubtfulJobs("mpi")
-		o.upgrade()
 		o.expectPublishedJobs(before)
 	})
 }

@@ -66,25 +66,41 @@ func (j *weeklyJob) weeks(n int) (saving float64) {
 	return 1 - used/untuned
 }
 
-func TestReleasedTuningKeepsAWeeklyPeak(t *testing.T) { sinceRelease(t, "0.2.0", testWeeklyPeak) }
+func TestReleasedTuningKeepsAWeeklyPeak(t *testing.T) {
+	sinceRelease(t, "0.2.0", testWeeklyPeak, "0.2.0", "0.15.0")
+}
 
 func testWeeklyPeak(t *testing.T, r release, o *organisation) {
-	api := freeAddress(t)
-	o.configure("released", fmt.Sprintf("[api]\ntcp = %q\n", api))
-	o.start()
-	job := &weeklyJob{
-		t: t, api: api, token: o.must("token", "create", "jobs", "--scope", "report"), sendsSchedule: r.version != "0.2.0",
-		random: rand.New(rand.NewPCG(1, 49)), day: time.Date(2026, 1, 7, 2, 0, 0, 0, time.UTC),
+	source := rand.NewPCG(1, 49)
+	job := &weeklyJob{t: t, api: freeAddress(t), sendsSchedule: r.version != "0.2.0", random: rand.New(source), day: time.Date(2026, 1, 7, 2, 0, 0, 0, time.UTC)}
+	serve := func() {
+		o.configure("released", fmt.Sprintf("[api]\ntcp = %q\n", job.api))
+		o.start()
 	}
-	job.weeks(5)
-	before := job.weeks(3)
+	type progress struct {
+		Token  string
+		Saving float64
+		Day    time.Time
+		Source []byte
+	}
+	was := used(r, func() progress {
+		serve()
+		job.token = o.must("token", "create", "jobs", "--scope", "report")
+		job.weeks(5)
+		saving := job.weeks(3)
+		state, _ := source.MarshalBinary() // it cannot fail
+		return progress{job.token, saving, job.day, state}
+	}, o)
+	before := was.Saving
 	if before < 0.1 {
 		t.Fatalf("the release saved only %.0f%%, on %v nodes", 100*before, job.sizes)
 	}
-	o.stop()
+	if err := source.UnmarshalBinary(was.Source); err != nil {
+		t.Fatal(err)
+	}
 
-	o.program, job.sendsSchedule = binary, true
-	o.start()
+	job.token, job.day, job.sendsSchedule = was.Token, was.Day, true
+	serve()
 	var status struct {
 		Tuning struct {
 			Peaks   string

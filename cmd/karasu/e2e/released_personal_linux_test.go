@@ -29,13 +29,11 @@ func testPersonalHome(t *testing.T, _ release, o *organisation) {
 	cron.types("import csv -", kmeansRuns("job1"), 3, cron.home+"/scratch/karasu")
 }
 
-func TestReleasedSite(t *testing.T) { sinceRelease(t, "0.7.0", testUsersAndDoubts) }
+func TestReleasedSite(t *testing.T) { sinceRelease(t, "0.7.0", testUsersAndDoubts, "0.7.0", "0.15.0") }
 
 // testUsersAndDoubts upgrades a site on which each of two users has a doubtful job, one of which is approved.
 func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
-	o.configure("released", "[api]\ntcp = \"127.0.0.1:0\"\n")
-	o.start()
-	tokens := map[string]string{"ada": o.userToken("ada"), "bo": o.userToken("bo")}
+	var tokens map[string]string
 	as := func(name, program string) *organisation {
 		user := newHome(t, name)
 		user.program = program
@@ -43,9 +41,6 @@ func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 		return user
 	}
 	released := o.program
-	as("ada", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 600 }))
-	as("bo", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 900 }))
-	o.line("share approve --job user:ada/md --yes")
 	state := func(client string) object {
 		o.line("share publish")
 		s := object{"records": float64(o.status().OwnRecords)}
@@ -55,11 +50,25 @@ func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 		}
 		return s
 	}
-	want := state(released)
+	type reported struct {
+		Tokens map[string]string
+		State  object
+	}
+	was := used(r, func() reported {
+		o.configure("released", "[api]\ntcp = \"127.0.0.1:0\"\n")
+		o.start()
+		tokens = map[string]string{"ada": o.userToken("ada"), "bo": o.userToken("bo")}
+		as("ada", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 600 }))
+		as("bo", released).importTable(curveTable("md", "aws-ec2", "c5.xlarge", func(float64) float64 { return 900 }))
+		o.line("share approve --job user:ada/md --yes")
+		return reported{tokens, state(released)}
+	}, o)
+	tokens = was.Tokens
+	want := was.State
 	if want["records"] != 2.0 {
 		t.Fatalf("the release has published %v records, want those of one job", want["records"])
 	}
-	o.upgrade()
+	o.start()
 	if r.isLatest() {
 		covers(t, "with the released client", want, state(released), true)
 	}

@@ -9,11 +9,8 @@ import (
 
 func TestReleasedCommandsAndFlags(t *testing.T) { withLatestRelease(t, testCommandsAndFlags) }
 
-// removedCommands were removed on purpose, and have an upgrade step in the changelog.
-var removedCommands = []string{"search erase-commands"}
-
 func testCommandsAndFlags(t *testing.T, _ release, old *organisation) {
-	const releasedCommands = 125 // this shows that the help is still parsed
+	const releasedCommands = 124 // this shows that the help is still parsed
 	current, commands := newHome(t, "current"), old.commands()
 	if len(commands) != releasedCommands {
 		t.Fatalf("found %d released commands, want %d", len(commands), releasedCommands)
@@ -25,9 +22,6 @@ func testCommandsAndFlags(t *testing.T, _ release, old *organisation) {
 		}
 	}
 	for _, c := range commands {
-		if slices.Contains(removedCommands, c) {
-			continue
-		}
 		help := current.line(c + " --help")
 		if !strings.HasPrefix(help, "Usage: karasu "+c) {
 			t.Errorf("command %q is gone", c)
@@ -96,7 +90,6 @@ func TestReleasedCommandsAtTodaysDaemon(t *testing.T) {
 		w.types(productionOfMD, "", 0, "md on 24xmain-1cpu", "run succeeded")
 		options := w.line(optionsOfMD)
 
-		// The released command deletes the trials unless the daemon states that it replaces a search by itself.
 		before := site.status().Runs
 		w.line(studyOfMD + "--restart --max-runs 1" + submitMD)
 		if after := site.status().Runs; after != before+1 {

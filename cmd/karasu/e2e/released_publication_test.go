@@ -13,12 +13,14 @@ import (
 	"testing"
 )
 
+const simulatedLogs = manualRoot + "/scripts/sparklogs/simulated"
+
 // logsOf copies the first simulated logs of each job into a new folder. properties replaces the
 // start of a job's Spark properties, which would otherwise describe EMR.
 func logsOf(t *testing.T, properties map[string]string) string {
 	t.Helper()
 	const emr, perJob = `"spark.master":"yarn","spark.emr.clusterId":"j-SIMULATED"`, 4
-	files, err := filepath.Glob("../../../scripts/sparklogs/simulated/*.gz")
+	files, err := filepath.Glob(simulatedLogs + "/*.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,79 +133,5 @@ func collectFacts(facts map[string]bool, path string, value any) {
 		if v != nil && v != false && v != 0.0 {
 			facts[path] = true
 		}
-	}
-}
-
-func TestReleasedUpgradePublishesNoMore(t *testing.T) {
-	sinceRelease(t, "0.1.0", testUpgradePublishesNoMore)
-}
-
-func testUpgradePublishesNoMore(t *testing.T, r release, o *organisation) {
-	// The catalog has known m8g.xlarge and m8i.xlarge since 0.3.0.
-	const rules = `
-[[workload]]
-name = "^customers$"
-infrastructure = "aws-emr"
-algorithm = "pricing"
-job = "customers"
-machine_type = "m8g.xlarge"
-[[workload]]
-name = "^nightly-orders$"
-infrastructure = "aws-emr"
-algorithm = "etl"
-job = "nightly-orders"
-machine_type = "m5.xlarge"
-`
-	peer := o.newPeer("peer")
-	peer.start()
-	settings := rules
-	infersNames := r.version != "0.1.0"
-	if infersNames {
-		settings += "[naming]\nautomatic = true\n"
-	}
-	o.configure("released", peer.bootstrap()+settings)
-	o.start()
-	o.importSweep("table", "m5.xlarge", 4000)
-	o.must("import", "spark", logsOf(t, map[string]string{"customers": "", "nightly-orders": "", "invoices": ""}))
-	databricks := logsOf(t, map[string]string{"attribution": `"spark.master":"spark://10.0.0.1:7077","spark.databricks.workerNodeTypeId":"m8i.xlarge"`})
-	o.must("import", "spark", "--infrastructure", "aws-databricks", databricks)
-	if infersNames {
-		o.must("share", "approve", "--future", "--yes")
-	}
-	o.stop()
-	o.start() // a start publishes the pending revisions
-	o.eventually("the table and a rule's job are published", func() bool { return o.status().OwnRecords >= 3 })
-	peer.awaitRecordsOf(o)
-	before := o.subscriptions()
-	o.stop()
-	peer.upgrade() // so that the same code shows the records before and after
-	maps.Copy(before, peer.recordedFacts())
-
-	o.configure("released", peer.bootstrap()+settings) // the peer has a new port
-	o.program = binary
-	o.start()
-	o.must("jobs", "apply") // returns once the logs have been named again
-	o.must("share", "publish")
-	after := peer.learnedFrom(o)
-	for _, fact := range slices.Sorted(maps.Keys(after)) {
-		if !before[fact] {
-			t.Errorf("the upgrade published: %s", fact)
-		}
-	}
-	for _, topic := range []string{"aws-ec2/spark/sort", "aws-emr/spark/etl"} {
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(after)), func(fact string) bool { return strings.HasPrefix(fact, "/karasu/1/"+topic) }) {
-			t.Errorf("the upgrade withdrew the unchanged job in %s", topic)
-		}
-	}
-
-	const added = "subscribes to /karasu/1/aws-emr/spark/pricing"
-	if !before[added] {
-		if report, _, _ := o.run("doctor"); !strings.Contains(report, "customers") {
-			t.Errorf("doctor does not name the withheld job:\n%s", report)
-		}
-	}
-	o.must("share", "approve", "--yes")
-	if approved := peer.learnedFrom(o); !approved[added] {
-		t.Errorf("the approval did not publish the job that the catalog added: %v", slices.Sorted(maps.Keys(approved)))
 	}
 }

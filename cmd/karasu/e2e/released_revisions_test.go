@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -192,15 +191,16 @@ func TestReleasedUpgradeRevisesOnlyToCorrect(t *testing.T) {
 		"default":           {},
 		"opt-ins":           {optIns: true},
 		"noise":             {epsilon: 3},
-		"noise and opt-ins": {epsilon: 10, optIns: true},
+		"noise-and-opt-ins": {epsilon: 10, optIns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sinceRelease(t, "0.1.0", func(t *testing.T, r release, o *organisation) { testRevisions(t, r, o, settings) })
+			sinceRelease(t, "0.1.0", func(t *testing.T, r release, o *organisation) { testRevisions(t, r, o, settings) }, "0.1.0", "0.4.0", "0.15.0")
 		})
 	}
 }
 
-func testRevisions(t *testing.T, r release, o *organisation, settings shareSettings) {
+// publishesUnder starts a release's daemon with some settings, and returns the records that it publishes of typical data.
+func (o *organisation) publishesUnder(r release, settings shareSettings) map[string]publishedRecord {
 	o.configure("released", settings.toml(r))
 	o.start()
 	joinGigabytes := []float64{20, 30}
@@ -211,13 +211,19 @@ func testRevisions(t *testing.T, r release, o *organisation, settings shareSetti
 	}
 	o.importRecurring(joinGigabytes)
 	if withholdsOthers := settings.epsilon > 0; settings.optIns && !withholdsOthers {
-		o.must("import", "spark", logsOf(t, map[string]string{"nightly-orders": "", "invoices": "", "customers": "", "attribution": "", "livy-session-2": ""}))
+		o.must("import", "spark", logsOf(o.t, map[string]string{"nightly-orders": "", "invoices": "", "customers": "", "attribution": "", "livy-session-2": ""}))
 		o.reportTraining()
 	}
 	if batches := r.version != "0.1.0"; batches {
 		o.must("share", "publish")
 	}
-	before := o.settledPreview().bySlot()
+	published := o.settledPreview().bySlot()
+	o.backUp()
+	return published
+}
+
+func testRevisions(t *testing.T, r release, o *organisation, settings shareSettings) {
+	before := used(r, func() map[string]publishedRecord { return o.publishesUnder(r, settings) }, o)
 	for _, key := range settings.keys(r) {
 		if !strings.Contains(fmt.Sprint(slices.Collect(maps.Keys(before))), key) {
 			t.Fatalf("the release published no record %s", key)
@@ -252,16 +258,13 @@ func testRevisions(t *testing.T, r release, o *organisation, settings shareSetti
 	})
 }
 
-// upgradeAndRestore backs up a running release and stops it. It then starts the current daemon on the home,
-// and on the restored backup. Each is checked once it has published all that is pending.
+// upgradeAndRestore starts the working tree's daemon on a home, and on the backup that [organisation.backUp] has made
+// of it. Each is checked once it has published all that is pending.
 func (o *organisation) upgradeAndRestore(check func(name string, home *organisation)) {
 	o.t.Helper()
-	file := filepath.Join(o.t.TempDir(), "backup.tgz")
-	o.must("backup", file)
-	o.stop()
+	o.stopIfRunning()
 	o.program = binary
-	restored := newHome(o.t, "restored")
-	restored.must("restore", file)
+	restored := o.restored()
 	for name, home := range map[string]*organisation{"upgraded": o, "restored": restored} {
 		home.start()
 		if home == restored {

@@ -72,12 +72,12 @@ func (w *workplace) upgradeSite() {
 }
 
 func TestReleasedSearchIsInTheFirstBackup(t *testing.T) {
-	sinceRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
+	sinceRelease(t, "0.7.0", func(t *testing.T, r release, o *organisation) {
 		w := newWorkplace(t, o, coreScript)
-		w.line(studyOfMD + "--max-runs 2" + submitMD)
-		w.upgrade()
+		usedBy(r, func() { w.line(studyOfMD + "--max-runs 2" + submitMD) }, o)
+		w.start()
 		w.restore()
 		w.types(optionsOfMD, "", 0, "--cpus-per-task=")
 		w.types(resumeMD+submitMD, "", 0, "resuming after 2 trials", "Result: 4xmain-1cpu")
-	})
+	}, "0.7.0", "0.15.0")
 }

@@ -1,16 +1,12 @@
 package e2e
 
-import (
-	"os"
-	"path/filepath"
-	"testing"
-)
+import "testing"
 
 // Commands up to 0.15.0 kept a search's trials in one file of the spool if their daemon was of 0.8.0.
 func TestReleasedTrialsKeptForAnOlderDaemonStillCount(t *testing.T) {
 	withRelease(t, "0.8.0", func(t *testing.T, _ release, site *organisation) {
 		w := newWorkplace(t, site, taskScript).atSite()
-		w.program = filepath.Join(os.Getenv("KARASU_RELEASED"), "0.15.0", "karasu")
+		w.program = programOf("0.15.0")
 		w.types(studyOfMD+"--max-runs 2"+submitMD, "", 0, "in 2 trials")
 		w.program = binary
 		w.types(resumeMD+submitMD, "", 3, "is too old")

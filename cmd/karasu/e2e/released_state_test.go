@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,11 +26,16 @@ func freeAddress(t *testing.T) string {
 // call posts JSON to a method of the API over TCP and returns the HTTP status.
 func call(t *testing.T, address, token, method string, request, response any) int {
 	t.Helper()
+	return callWith(t, http.DefaultClient, address, token, method, request, response)
+}
+
+func callWith(t *testing.T, client *http.Client, address, token, method string, request, response any) int {
+	t.Helper()
 	body, _ := json.Marshal(request)
 	req, _ := http.NewRequest(http.MethodPost, "http://"+address+"/karasu.v1."+method, bytes.NewReader(body))
 	req.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + strings.TrimSpace(token)}}
 	req.Close = true
-	res, err := http.DefaultClient.Do(req)
+	res, err := client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,9 +71,16 @@ func (o *organisation) tuningFacts(job string) object {
 	return facts
 }
 
-func TestReleasedTuningState(t *testing.T) { sinceRelease(t, "0.2.0", testTuningState) }
+func TestReleasedTuningState(t *testing.T) {
+	sinceRelease(t, "0.2.0", testTuningState, "0.2.0", "0.3.0", "0.13.0", "0.15.0")
+}
 
-func testTuningState(t *testing.T, r release, o *organisation) {
+// tunedJobs is what a release reports of its tuning. Facts must keep their values, and Answers their keys.
+type tunedJobs struct{ Facts, Answers object }
+
+// tunesJobs starts a release's daemon, and gives it a job under each control of tuning.
+func (o *organisation) tunesJobs(r release) tunedJobs {
+	t := o.t
 	api := freeAddress(t)
 	o.configure("released", fmt.Sprintf("[api]\ntcp = %q\n", api))
 	o.start()
@@ -105,19 +115,20 @@ func testTuningState(t *testing.T, r release, o *organisation) {
 	if storesForecasts := !r.isBefore("0.4.0"); storesForecasts && !strings.Contains(fmt.Sprint(facts["free"]), "baseline_seconds") {
 		t.Errorf("the release stored no forecast with its runs: %v", facts["free"])
 	}
-	file := filepath.Join(t.TempDir(), "backup.tgz")
-	o.must("backup", file)
-	o.stop()
+	o.configure("released", "") // the port may be taken later
+	o.backUp()
+	return tunedJobs{facts, keys}
+}
 
-	o.program = binary
-	restored := newHome(t, "restored")
-	restored.must("restore", file)
+func testTuningState(t *testing.T, r release, o *organisation) {
+	was := used(r, func() tunedJobs { return o.tunesJobs(r) }, o)
+	restored := o.restored()
 	for name, home := range map[string]*organisation{"upgraded": o, "restored": restored} {
 		home.start()
-		for job, want := range facts {
+		for job, want := range was.Facts {
 			covers(t, name+": "+job, want, home.tuningFacts(job), true)
 		}
-		for query, want := range keys {
+		for query, want := range was.Answers {
 			covers(t, name+": "+query, want, home.answer(query), false)
 		}
 		if out := home.must(strings.Fields("run --job pinned --daemon-timeout 1m -- echo {nodes}")...); out != "12\n" {
@@ -128,13 +139,17 @@ func testTuningState(t *testing.T, r release, o *organisation) {
 	}
 }
 
-func TestReleasedSpooledReports(t *testing.T) { sinceRelease(t, "0.2.0", testSpooledReports) }
+func TestReleasedSpooledReports(t *testing.T) {
+	sinceRelease(t, "0.2.0", testSpooledReports, "0.2.0", "0.15.0")
+}
 
 // testSpooledReports has runs that a release has made without a daemon.
-func testSpooledReports(t *testing.T, _ release, o *organisation) {
+func testSpooledReports(t *testing.T, r release, o *organisation) {
 	const run = "run --job etl --baseline 8xm5.xlarge --infrastructure aws-ec2 --framework spark --algorithm sort --no-detached --daemon-timeout 1m -- "
-	o.must(strings.Fields(run + "true {nodes}")...)
-	o.run(strings.Fields(run + "false {nodes}")...)
+	usedBy(r, func() {
+		o.must(strings.Fields(run + "true {nodes}")...)
+		o.run(strings.Fields(run + "false {nodes}")...)
+	}, o)
 	pending := func() int {
 		files, _ := filepath.Glob(filepath.Join(o.home, "spool/*/*/*/report"))
 		return len(files)
@@ -142,7 +157,6 @@ func testSpooledReports(t *testing.T, _ release, o *organisation) {
 	if pending() != 2 {
 		t.Fatalf("%d reports are spooled, want 2", pending())
 	}
-	o.program = binary
 	o.start()
 	o.eventually("the spool is delivered", func() bool { return pending() == 0 })
 	o.must("tune", "pin", "--job", "etl", "--nodes", "5")
@@ -154,61 +168,4 @@ func testSpooledReports(t *testing.T, _ release, o *organisation) {
 		want = append(want, object{"result": "RUN_RESULT_" + result})
 	}
 	covers(t, "history", want, o.tuningFacts("etl")["history"], true)
-}
-
-func TestReleasedTokensAndInvitations(t *testing.T) { sinceRelease(t, "0.2.0", testCredentials) }
-
-func testCredentials(t *testing.T, r release, o *organisation) {
-	api, released := freeAddress(t), o.program
-	_, port, _ := net.SplitHostPort(freeAddress(t))
-	config := fmt.Sprintf("organisation = 'released'\n[network]\nlisten = ['/ip4/127.0.0.1/tcp/%s']\nmdns = false\ndht = false\n[api]\ntcp = %q\n", port, api)
-	if err := os.WriteFile(filepath.Join(o.home, "config.toml"), []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	o.start()
-	tokens := map[string]int{
-		o.must("token", "create", "reader", "--scope", "read", "--valid", "90d"): http.StatusOK,
-		o.must("token", "create", "jobs", "--scope", "report"):                   http.StatusForbidden,
-		o.must("token", "create", "revoked", "--scope", "admin"):                 http.StatusUnauthorized,
-	}
-	o.must("token", "revoke", "revoked")
-	invite := func(args ...string) string {
-		return regexp.MustCompile(`karasu1_\S+`).FindString(o.must(append([]string{"invite"}, args...)...))
-	}
-	join := func(program, invitation, want string) *organisation {
-		t.Helper()
-		guest := newHome(t, "guest")
-		guest.program = program
-		guest.must("init", "--org", "guest", "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
-		if out, errs, _ := guest.run("join", "--yes", invitation); !strings.Contains(out+errs, want) {
-			t.Errorf("join with %s: want %q, got %s%s", program, want, out, errs)
-		}
-		return guest
-	}
-	used, open, revoked := invite("used", "--circle", "research"), invite("open"), invite("revoked")
-	o.must("invite", "revoke", "revoked")
-	join(released, used, "Joined circle")
-	lists := object{"token list": o.answer("token list"), "invite list": o.answer("invite list")}
-	o.stop()
-
-	o.program = binary
-	o.start()
-	for query, want := range lists {
-		covers(t, query, want, o.answer(query), true)
-	}
-	for token, want := range tokens {
-		if got := call(t, api, token, "TuneService/ListTunings", object{}, nil); got != want {
-			t.Errorf("a token got status %d, want %d", got, want)
-		}
-	}
-	join(binary, used, "already been used")
-	join(binary, revoked, "was revoked")
-	join(binary, open, "Joined circle")
-	if !r.isLatest() {
-		return
-	}
-	member := join(released, invite("later"), "Joined circle")
-	member.start()
-	o.must("members", "remove", "open")
-	member.eventually("the release reads the current membership list", func() bool { return strings.Contains(member.must("members", "list"), "removed") })
 }

@@ -10,75 +10,95 @@ import (
 	"testing"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
-	"github.com/karasu-project/karasu/model/modeltest"
 )
 
-// release is a version that scripts/compat/check has built in $KARASU_RELEASED/VERSION.
-type release struct{ version string }
+// release is a version of Karasu. scripts/compat/build puts its binary in $KARASU_RELEASED/VERSION.
+type release struct {
+	version string
+	// isKept is true if a test has no such binary, and gets what the release did from [used].
+	isKept bool
+}
 
-var releases = []release{
-	{"0.1.0"}, {"0.2.0"}, {"0.3.0"}, {"0.4.0"}, {"0.5.0"}, {"0.6.0"}, {"0.7.0"}, {"0.8.0"},
-	{"0.9.0"}, {"0.10.0"}, {"0.11.0"}, {"0.12.0"}, {"0.13.0"}, {"0.14.0"}, {"0.15.0"},
+var versions = []string{
+	"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
+	"0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0", "0.16.0",
 }
 
 // isLatest reports whether programs and peers of a release must still work.
-func (r release) isLatest() bool { return r == releases[len(releases)-1] }
+func (r release) isLatest() bool { return r.version == versions[len(versions)-1] }
 
 // isBefore reports whether a release is older than a version. As strings, 0.10.0 would be older than 0.4.0.
 func (r release) isBefore(version string) bool {
 	return clitest.CompareVersions(r.version, version) < 0
 }
 
-// sinceRelease runs a test for the releases from a version on that [clitest.ChooseReleases] keeps. Each gets
-// a home that the release's binary has initialised and runs on.
-func sinceRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
-	t.Helper()
-	withReleases(t, clitest.ChooseReleases(builtAmong(releases[indexOfRelease(version):])), test)
-}
+// releaseTest gets a home that the release's binary has initialised and runs on.
+type releaseTest func(*testing.T, release, *organisation)
 
-// builtAmong returns those releases that scripts/compat/build has built. Under make compat-all, a missing one is kept,
-// so that its tests fail.
-func builtAmong(wanted []release) []release {
-	if clitest.TakesAllReleases() {
-		return wanted
-	}
-	return slices.DeleteFunc(slices.Clone(wanted), func(r release) bool {
-		_, err := os.Stat(filepath.Join(os.Getenv("KARASU_RELEASED"), r.version))
-		return err != nil
-	})
+// sinceRelease runs a test for the releases from a version on. Without their binaries, it runs for those whose homes
+// are kept, and the test must then call [used].
+func sinceRelease(t *testing.T, version string, test releaseTest, kept ...string) {
+	t.Helper()
+	withReleases(t, versions[slices.Index(versions, version):], kept, test)
 }
 
 // withRelease is [sinceRelease] for what only one release did.
-func withRelease(t *testing.T, version string, test func(*testing.T, release, *organisation)) {
+func withRelease(t *testing.T, version string, test releaseTest) {
 	t.Helper()
-	withReleases(t, releases[indexOfRelease(version):][:1], test)
+	withReleases(t, []string{version}, nil, test)
+}
+
+// withKeptRelease is [withRelease] for a test whose homes are kept.
+func withKeptRelease(t *testing.T, version string, test releaseTest) {
+	t.Helper()
+	withReleases(t, []string{version}, []string{version}, test)
 }
 
 // withLatestRelease is [sinceRelease] for programs and live peers, of which only the latest release's are supported.
-func withLatestRelease(t *testing.T, test func(*testing.T, release, *organisation)) {
+func withLatestRelease(t *testing.T, test releaseTest) {
 	t.Helper()
-	withReleases(t, releases[len(releases)-1:], test)
+	withRelease(t, versions[len(versions)-1], test)
 }
 
-func indexOfRelease(version string) int {
-	return slices.IndexFunc(releases, func(r release) bool { return r.version == version })
+// chooseReleases returns those for which a test runs now. make compat builds only the latest, and make compat-all every one.
+func chooseReleases(t *testing.T, all, kept []string) (chosen []release) {
+	hasBinaries := os.Getenv("KARASU_RELEASED") != ""
+	if *keepsHomes {
+		all = kept
+	}
+	for _, version := range all {
+		_, err := os.Stat(programOf(version))
+		switch isRequired := os.Getenv("KARASU_ALL_RELEASES") != ""; {
+		case hasBinaries && (err == nil || isRequired):
+			chosen = append(chosen, release{version: version})
+		case !hasBinaries && slices.Contains(kept, version) && hasTestClock():
+			chosen = append(chosen, release{version: version, isKept: true})
+		}
+	}
+	if len(chosen) == 0 {
+		t.Skip("needs a release's binary: run make compat, or make compat-all for an earlier release")
+	}
+	return chosen
 }
 
-func withReleases(t *testing.T, chosen []release, test func(*testing.T, release, *organisation)) {
+func programOf(version string) string {
+	return filepath.Join(os.Getenv("KARASU_RELEASED"), version, "karasu")
+}
+
+func withReleases(t *testing.T, all, kept []string, test releaseTest) {
 	t.Helper()
-	dir := os.Getenv("KARASU_RELEASED")
-	if dir == "" {
-		t.Skip("needs the released binaries: run make compat")
-	}
-	if chosen = builtAmong(chosen); len(chosen) == 0 {
-		t.Skip("needs an earlier release than CI builds: run make compat-all")
-	}
+	chosen := chooseReleases(t, all, kept)
 	t.Parallel()
 	for _, r := range chosen {
 		t.Run(r.version, func(t *testing.T) {
+			if _, err := os.Stat(archiveOf(t)); err == nil && *keepsHomes {
+				t.Skip("its homes are kept already")
+			}
 			t.Parallel()
 			o := newHome(t, "released")
-			o.program = filepath.Join(dir, r.version, "karasu")
+			if !r.isKept {
+				o.program = programOf(r.version)
+			}
 			o.must("init", "--org", "released", "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
 			test(t, r, o)
 		})
@@ -90,6 +110,25 @@ func (o *organisation) upgrade() {
 	o.stop()
 	o.program = binary
 	o.start()
+}
+
+// backupFile lies beside the home, so that [used] keeps it too.
+func (o *organisation) backupFile() string {
+	return filepath.Join(filepath.Dir(o.home), "backup.tar.gz")
+}
+
+func (o *organisation) backUp() {
+	o.t.Helper()
+	o.must("backup", o.backupFile())
+}
+
+// restored returns a new home with the result of [organisation.backUp], for the working tree's binary.
+func (o *organisation) restored() *organisation {
+	o.t.Helper()
+	home := newHome(o.t, "restored")
+	home.inside = o.inside
+	home.must("restore", o.backupFile())
+	return home
 }
 
 // upgradeTogether is [organisation.upgrade] for peers that must not meet while they run different releases.
@@ -107,7 +146,7 @@ func upgradeTogether(homes ...*organisation) {
 func (o *organisation) newPeer(name string) *organisation {
 	o.t.Helper()
 	peer := newHome(o.t, name)
-	peer.program = o.program
+	peer.program, peer.inside = o.program, o.inside
 	peer.must("init", "--org", name, "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
 	peer.configure(name, "")
 	return peer
@@ -172,7 +211,9 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	}
 }
 
-func TestReleasedHomeAndBackup(t *testing.T) { withReleases(t, releases, testHomeAndBackup) }
+func TestReleasedHomeAndBackup(t *testing.T) {
+	sinceRelease(t, "0.1.0", testHomeAndBackup, versions...)
+}
 
 // sortLabels are those of [organisation.importSweep].
 const sortLabels = " --infrastructure aws-ec2 --framework spark --algorithm sort"
@@ -185,7 +226,7 @@ func (o *organisation) useFirstFeatures() {
 	}
 	o.eventually("three jobs are published", func() bool { return o.status().OwnRecords == 6 })
 	for _, command := range []string{
-		"import spark " + modeltest.Data(o.t, "spark-events/databricks-shell.zstd"), // unnamed or unapproved, so never published
+		"import spark " + writeFile(o.t, o.t.TempDir(), "log", gunzip(o.t, simulatedLogs+"/application_1793494800_0001.gz")), // unnamed or unapproved, so never published
 		"runs delete --job deleted --yes",
 		"share retract --job retracted",
 		"search start --job searched --target 20m --machine-types m5.xlarge" + sortLabels,
@@ -199,9 +240,7 @@ func (o *organisation) useFirstFeatures() {
 }
 
 func testHomeAndBackup(t *testing.T, r release, o *organisation) {
-	o.start()
-	o.useFirstFeatures()
-
+	released := o.program
 	// Stored data keeps its values; computed answers keep their keys.
 	queries := map[string]bool{
 		"runs list": true, "jobs list": true, "search list": true,
@@ -214,22 +253,31 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 	if r.version != "0.1.0" {
 		maps.Copy(queries, map[string]bool{"share retract": true, "analyze": false, "analyze --job kept": false})
 	}
-	before, want := o.status(), map[string]any{}
-	for query := range queries {
-		want[query] = byMachineType(o.answer(strings.Replace(query, "jobs", "workloads", 1))) // every release knows that name
+	type reported struct {
+		Status  status
+		Answers object
 	}
+	was := used(r, func() reported {
+		o.start()
+		o.useFirstFeatures()
+		was := reported{o.status(), object{}}
+		for query := range queries {
+			words := query
+			if r.isBefore("0.16.0") { // all of these know the former name
+				words = strings.Replace(query, "jobs", "workloads", 1)
+			}
+			was.Answers[query] = byMachineType(o.answer(words))
+		}
+		o.backUp()
+		return was
+	}, o)
+	before, want := was.Status, was.Answers
 	if retracted, ok := want["share retract"].(object); ok {
 		delete(retracted, "unconfirmed_retractions") // 0.5.0 also counted those of records that were never sent
 	}
-	file := filepath.Join(t.TempDir(), "backup.tgz")
-	o.must("backup", file)
-	o.stop()
 
-	released := o.program
-	o.program = binary
-	restored := newHome(t, "restored")
-	restored.must("restore", file, "--verify")
-	restored.must("restore", file)
+	newHome(t, "verified").must("restore", o.backupFile(), "--verify")
+	restored := o.restored()
 	for name, home := range map[string]*organisation{"upgraded": o, "restored": restored} {
 		home.start()
 		for query, values := range queries {
@@ -246,6 +294,7 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 }
 
 // rollBack restores the automatic backup of an upgraded home into another folder, and starts a release on that.
+// For a kept release, today's binary stands in.
 func (o *organisation) rollBack(released string) *organisation {
 	o.t.Helper()
 	old := newHome(o.t, "rolled-back")
@@ -269,31 +318,4 @@ func byMachineType(answer any) any {
 		return answer
 	}
 	return keyed
-}
-
-func TestReleasedRecordFiles(t *testing.T) { sinceRelease(t, "0.4.0", testRecordFiles) }
-
-// testRecordFiles exchanges records and then a retraction in both directions, without a connection.
-func testRecordFiles(t *testing.T, _ release, old *organisation) {
-	current := newOrganisation(t, "current", "")
-	for _, o := range []*organisation{old, current} {
-		o.start()
-		o.importSweep("kept", "m5.xlarge", 4000)
-		o.importSweep("retracted", "r5.xlarge", 3000)
-	}
-	transfer := func(from, to *organisation, want int) {
-		t.Helper()
-		file := filepath.Join(t.TempDir(), "knowledge.karasu")
-		from.must("share", "publish")
-		from.must("records", "export", file)
-		to.must("records", "import", file)
-		if got := to.status().ReceivedRecords; got != want {
-			t.Errorf("%s has %d records of %s, want %d", to.home, got, from.home, want)
-		}
-	}
-	for from, to := range map[*organisation]*organisation{old: current, current: old} {
-		transfer(from, to, 4)
-		from.must("share", "retract", "--job", "retracted")
-		transfer(from, to, 2)
-	}
 }

@@ -9,10 +9,12 @@ import (
 	"time"
 )
 
-func TestReleasedMachineTypesAndTrials(t *testing.T) { sinceRelease(t, "0.5.0", testAddedTypeAndTrial) }
+func TestReleasedMachineTypesAndTrials(t *testing.T) {
+	sinceRelease(t, "0.5.0", testAddedTypeAndTrial, "0.5.0", "0.15.0")
+}
 
-// testAddedTypeAndTrial has training jobs on a type that 0.5.0 did not know, and a trial that it did not mark.
-func testAddedTypeAndTrial(t *testing.T, _ release, o *organisation) {
+// useAddedTypeAndTrial gives a home training jobs on a type that 0.5.0 did not know, and a trial that it did not mark.
+func (o *organisation) useAddedTypeAndTrial() {
 	o.configure("released", "[share]\nthroughput = true\n")
 	o.start()
 	var lines strings.Builder
@@ -28,15 +30,22 @@ func testAddedTypeAndTrial(t *testing.T, _ release, o *organisation) {
 		line(50, `"kind":"finish"`)
 	}
 	if _, errs, code := o.runInput(lines.String(), "elastic", "report", "-"); code != 0 {
-		t.Fatal(errs)
+		o.t.Fatal(errs)
 	}
 	o.line("search start --job s --infrastructure aws-ec2 --framework mpi --algorithm a")
 	o.line("search report --job s --config 4xm5.xlarge --runtime 900")
+}
+
+func testAddedTypeAndTrial(t *testing.T, r release, o *organisation) {
 	gpus := func() string {
 		return regexp.MustCompile(`"worker_gpus": \d+`).FindString(o.line("share preview --json"))
 	}
-	before, released := gpus(), o.program
-	o.upgrade()
+	released := o.program
+	before := used(r, func() string {
+		o.useAddedTypeAndTrial()
+		return gpus()
+	}, o)
+	o.start()
 	if after := gpus(); after != before || before == "" {
 		t.Errorf("the upgrade publishes %s instead of %s", after, before)
 	}
@@ -47,19 +56,21 @@ func testAddedTypeAndTrial(t *testing.T, _ release, o *organisation) {
 	rolledBack.must("fsck")
 }
 
-func TestReleasedDuplicates(t *testing.T) { withRelease(t, "0.6.0", testDuplicatedRow) }
+func TestReleasedDuplicates(t *testing.T) { withKeptRelease(t, "0.6.0", testDuplicatedRow) }
 
 // testDuplicatedRow has a row that the release stored twice, with different outcomes.
-func testDuplicatedRow(t *testing.T, _ release, o *organisation) {
+func testDuplicatedRow(t *testing.T, r release, o *organisation) {
 	importRow := func(column, value string, flags ...string) string {
 		table := "infrastructure,framework,algorithm,machine_type,nodes,runtime_s" + column + "\n" +
 			"aws-ec2,mpi,md,m5.xlarge,2,900" + value + "\naws-ec2,mpi,md,m5.xlarge,4,500" + strings.Replace(value, "failed", "ok", 1) + "\n"
 		return o.must(append([]string{"import", "csv", writeFile(t, t.TempDir(), "runs.csv", table), "--job", "md", "--json"}, flags...)...)
 	}
+	usedBy(r, func() {
+		o.start()
+		importRow("", "")
+		importRow(",outcome", ",failed")
+	}, o)
 	o.start()
-	importRow("", "")
-	importRow(",outcome", ",failed")
-	o.upgrade()
 	if out := importRow(",verdict", ",failed"); !strings.Contains(out, "kept_duplicate") {
 		t.Errorf("the duplicate is not named: %s", out)
 	}

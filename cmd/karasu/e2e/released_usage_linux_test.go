@@ -7,10 +7,11 @@ import (
 
 // Release 0.12.0 added Slurm's usage, trials that are set aside, chosen versions, public names and warm starts.
 func TestReleasedUsageAndChoicesAreKept(t *testing.T) {
-	sinceRelease(t, "0.12.0", testUsageAndChoicesAreKept)
+	sinceRelease(t, "0.12.0", testUsageAndChoicesAreKept, "0.12.0", "0.15.0")
 }
 
-func testUsageAndChoicesAreKept(t *testing.T, _ release, o *organisation) {
+func (o *organisation) useUsageAndChoices() {
+	t := o.t
 	peer := startHomeOf(t, o.program, "acme")
 	peer.line(importAcmeRuns)
 	writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour,public\nlab,icelake,32,128,1,true\nlab,secret,16,64,1,false\n")
@@ -39,27 +40,28 @@ func testUsageAndChoicesAreKept(t *testing.T, _ release, o *organisation) {
 	study("aside", "60 + 2400", "")
 	study("aside", "60 + 2400", "--restart --max-runs 1")
 	w.line("share publish")
+}
 
-	warmStart := func(home *organisation) any {
-		start := home.answer("search status --job warm").(object)["state"].(object)["warm_start"]
-		if stored, exists := start.(object); exists { // the ratios are forecasts
-			delete(stored, "runtime_ratio")
-			delete(stored, "cost_ratio")
-		}
-		return start
+// warmStart returns that of the search named warm.
+func (o *organisation) warmStart() any {
+	start := o.answer("search status --job warm").(object)["state"].(object)["warm_start"]
+	if stored, exists := start.(object); exists { // the ratios are forecasts
+		delete(stored, "runtime_ratio")
+		delete(stored, "cost_ratio")
 	}
-	want, wantStart := map[string]any{}, warmStart(o)
-	for _, query := range []string{"runs list", "jobs show chosen", "jobs show aside", "records list --topic lab/*/*"} {
-		want[query] = w.answer(query)
+	return start
+}
+
+func testUsageAndChoicesAreKept(t *testing.T, r release, o *organisation) {
+	type reported struct {
+		Answers   object
+		WarmStart any
 	}
-	if wantStart == nil {
-		t.Fatal("the release has stored no warm start")
-	}
-	check := func(name string, home *organisation) {
-		for query, answer := range want {
+	check := func(was reported, name string, home *organisation) {
+		for query, answer := range was.Answers {
 			covers(t, name+": "+query, answer, home.answer(query), true)
 		}
-		covers(t, name+": warm start", wantStart, warmStart(home), true)
+		covers(t, name+": warm start", was.WarmStart, home.warmStart(), true)
 		user := person{organisation: home}
 		user.types("recommend --job md", "", 0, "40m of its 24h")
 		user.types("recommend --job chosen", "", 0, "16xc5.xlarge")
@@ -68,6 +70,19 @@ func testUsageAndChoicesAreKept(t *testing.T, _ release, o *organisation) {
 			t.Errorf("%s: want only the declared name:\n%s", name, preview)
 		}
 	}
-	check("released", o)
-	o.upgradeAndRestore(check)
+	was := used(r, func() reported {
+		o.useUsageAndChoices()
+		was := reported{object{}, o.warmStart()}
+		for _, query := range []string{"runs list", "jobs show chosen", "jobs show aside", "records list --topic lab/*/*"} {
+			was.Answers[query] = o.answer(query)
+		}
+		if was.WarmStart == nil {
+			t.Fatal("the release has stored no warm start")
+		}
+		check(was, "released", o)
+		o.backUp()
+		return was
+	}, o)
+	o.isolateIfKept(r)
+	o.upgradeAndRestore(func(name string, home *organisation) { check(was, name, home) })
 }

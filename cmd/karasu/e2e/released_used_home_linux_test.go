@@ -12,10 +12,11 @@ import (
 
 // Release 0.14.0 added GPU models, stored holds, the programs of a member that keeps few, and training pauses.
 func TestReleasedGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T) {
-	sinceRelease(t, "0.14.0", testGPUModelsHoldsProgramsAndPausesAreKept)
+	sinceRelease(t, "0.14.0", testGPUModelsHoldsProgramsAndPausesAreKept, "0.14.0", "0.15.0")
 }
 
-func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *organisation) {
+func (o *organisation) useGPUModelsHoldsProgramsAndPauses(training trainingtest.Job) {
+	t := o.t
 	_, hub := newAuthorAndHub(t, o.program)
 	user := person{organisation: o}
 	user.runsOnGPUs("north", hub.bootstrap()+"\nkeep = \"used\"\n", false)
@@ -28,18 +29,19 @@ func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *orga
 	o.must("import", "csv", writeFile(t, t.TempDir(), "bench.csv", tableOfGPUModels))
 	o.importTable(curveTable("flat", "north", "north-old", func(float64) float64 { return 1000 }))
 	o.eventually("the peers' answer", func() bool { return strings.Contains(user.line(askAbout("gcp", "wrf")), "author") })
-	training := trainingtest.NewJob(rand.New(rand.NewPCG(1000, 3)), trainingtest.Clients[0])
 	o.reportRun(training, "pausing", trainingtest.Run{Start: time.Now().AddDate(0, 0, -30), Workers: training.Workers, Seed: 1})
 	o.line("share publish")
+}
 
-	want := map[string]any{}
-	for _, query := range []string{"runs list", "records list --topic north/mpi/openmm", "records list --topic */mpi/wrf"} {
-		want[query] = o.answer(query)
+func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, r release, o *organisation) {
+	type reported struct {
+		Answers        object
+		PlannedSeconds float64
 	}
+	training := trainingtest.NewJob(rand.New(rand.NewPCG(1000, 3)), trainingtest.Clients[0])
 	sameSize := []string{"--min-workers", fmt.Sprint(training.Workers), "--max-workers", fmt.Sprint(training.Workers)}
-	planned := o.nextRunOf("pausing", sameSize...).Cost.SecondsLeft
-	check := func(name string, home *organisation) {
-		for query, answer := range want {
+	check := func(was reported, name string, home *organisation) {
+		for query, answer := range was.Answers {
 			covers(t, name+": "+query, answer, home.answer(query), true)
 		}
 		user := person{organisation: home}
@@ -49,12 +51,23 @@ func testGPUModelsHoldsProgramsAndPausesAreKept(t *testing.T, _ release, o *orga
 		if strings.Contains(user.line("records list"), "amber") {
 			t.Errorf("%s: the member has fetched a program that it does not use", name)
 		}
-		if now := home.nextRunOf("pausing", sameSize...).Cost.SecondsLeft; !isWithin(.001, now, planned) {
-			t.Errorf("%s: the training job is planned to take %.0f s, and took %.0f s with its pauses", name, now, planned)
+		if now := home.nextRunOf("pausing", sameSize...).Cost.SecondsLeft; !isWithin(.001, now, was.PlannedSeconds) {
+			t.Errorf("%s: the training job is planned to take %.0f s, and took %.0f s with its pauses", name, now, was.PlannedSeconds)
 		}
 	}
-	check("released", o)
-	o.upgradeAndRestore(check)
+	was := used(r, func() reported {
+		o.useGPUModelsHoldsProgramsAndPauses(training)
+		was := reported{Answers: object{}}
+		for _, query := range []string{"runs list", "records list --topic north/mpi/openmm", "records list --topic */mpi/wrf"} {
+			was.Answers[query] = o.answer(query)
+		}
+		was.PlannedSeconds = o.nextRunOf("pausing", sameSize...).Cost.SecondsLeft
+		check(was, "released", o)
+		o.backUp()
+		return was
+	}, o)
+	o.isolateIfKept(r)
+	o.upgradeAndRestore(func(name string, home *organisation) { check(was, name, home) })
 }
 
 const tableOfGPUModels = "gpu,gpus,time\nT4,1,1900\nT4,2,1000\nT4,4,600\nA100,1,480\nA100,2,260\nA100,4,150\n"

@@ -133,22 +133,19 @@ func TestAUsersTokenIsNotCreatedIfThePortIsTaken(t *testing.T) {
 }
 
 func TestReleasedPlainAPIStaysPlain(t *testing.T) {
-	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+	withKeptRelease(t, "0.15.0", func(t *testing.T, r release, o *organisation) {
 		server, users := linkedHosts(t)
-		released := o.program
 		o.inside = server.enter()
-		o.configure("released", "[api]\ntcp = '0.0.0.0:7747'\n")
-		o.start()
+		token := used(r, func() string {
+			o.configure("released", "[api]\ntcp = '0.0.0.0:7747'\n")
+			o.start()
+			return "KARASU_TOKEN=" + strings.TrimSpace(o.must("token", "create", "jobs", "--scope", "report"))
+		}, o)
 		configFile := filepath.Join(o.home, "config.toml")
 		before, _ := os.ReadFile(configFile)
-		token := "KARASU_TOKEN=" + strings.TrimSpace(o.must("token", "create", "jobs", "--scope", "report"))
 		clientsWork := func(env ...string) {
 			t.Helper()
-			for _, program := range []string{released, binary} {
-				job := users.organisation("job", append(env, token)...)
-				job.program = program
-				job.must("status")
-			}
+			users.organisation("job", append(env, token)...).must("status")
 		}
 		restartWith := func(config string) {
 			o.stop()
@@ -157,7 +154,7 @@ func TestReleasedPlainAPIStaysPlain(t *testing.T) {
 		}
 		const plain = "KARASU_API=http://" + siteHost + ":7747"
 
-		o.upgrade()
+		o.start()
 		clientsWork(plain)
 		stated, _ := os.ReadFile(configFile)
 		if out, _, _ := o.run("doctor"); !strings.Contains(string(stated), "\nplain_http = true\n") || strings.Contains(out, "plain HTTP") || strings.Contains(out, "restart") {
@@ -180,11 +177,11 @@ func TestReleasedPlainAPIStaysPlain(t *testing.T) {
 }
 
 func TestReleasedHomeThatEnablesItsAPIWithTheUpgradeUsesTLS(t *testing.T) {
-	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+	withKeptRelease(t, "0.15.0", func(t *testing.T, r release, o *organisation) {
 		o.inside = newNamespace(t).enter()
-		o.start()
+		usedBy(r, o.start, o)
 		o.configure("released", "[api]\ntcp = '0.0.0.0:7747'\n")
-		o.upgrade()
+		o.start()
 		if _, login := o.issue("ada"); !strings.HasPrefix(login, "login https://localhost:7747 --fingerprint sha256:") {
 			t.Error(login)
 		}

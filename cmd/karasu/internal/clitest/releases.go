@@ -1,7 +1,6 @@
 package clitest
 
 import (
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,16 +18,4 @@ func numbersOf(version string) (numbers []int) {
 		numbers = append(numbers, n)
 	}
 	return numbers
-}
-
-// TakesAllReleases reports whether the tests run under make compat-all.
-func TakesAllReleases() bool { return os.Getenv("KARASU_ALL_RELEASES") != "" }
-
-// ChooseReleases returns the first and the last of the sorted releases to which a test applies, so that CI
-// does not grow with each release. Under make compat-all, it returns all of them.
-func ChooseReleases[R any](releases []R) []R {
-	if TakesAllReleases() || len(releases) <= 2 {
-		return releases
-	}
-	return []R{releases[0], releases[len(releases)-1]}
 }

@@ -2,8 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -11,11 +9,21 @@ import (
 // byAlias asks for the program of the published jobs under another name.
 const byAlias = "topics show spark/terasort"
 
-func TestReleasedChoicesAndReceipts(t *testing.T) { sinceRelease(t, "0.5.0", testChoicesAndReceipts) }
+func TestReleasedChoicesAndReceipts(t *testing.T) {
+	sinceRelease(t, "0.5.0", testChoicesAndReceipts, "0.5.0", "0.15.0")
+}
 
-// testChoicesAndReceipts opens a home with an ignore list, an alias, a confirmed and a pending retraction,
+func testChoicesAndReceipts(t *testing.T, r release, o *organisation) {
+	o.inside = newNamespace(t).enter()
+	want := used(r, o.useChoicesAndReceipts, o)
+	want["peers ignore"].(object)["follows_hubs"] = true // a home that states nothing follows its hubs' exclusions
+	o.upgradeAndRestore(func(name string, home *organisation) { covers(t, name, want, home.communityState(), true) })
+}
+
+// useChoicesAndReceipts gives a home an ignore list, an alias, a confirmed and a pending retraction,
 // and a median that has had two draws of noise.
-func testChoicesAndReceipts(t *testing.T, _ release, o *organisation) {
+func (o *organisation) useChoicesAndReceipts() object {
+	t := o.t
 	const settings = "[labels]\naliases = { \"spark/sort\" = \"spark/terasort\" }\n[share]\npolicy = \"summaries\"\nepsilon = 10.0\n"
 	peer := o.newPeer("peer")
 	peer.start()
@@ -44,8 +52,8 @@ func testChoicesAndReceipts(t *testing.T, _ release, o *organisation) {
 	if spent := o.settledPreview().Budget.Spent; spent != 20 {
 		t.Fatalf("the release has spent %g, want two draws of 10", spent)
 	}
-	want["peers ignore"].(object)["follows_hubs"] = true // a home that states nothing follows its hubs' exclusions
-	o.upgradeAndRestore(func(name string, home *organisation) { covers(t, name, want, home.communityState(), true) })
+	o.backUp()
+	return want
 }
 
 // communityState returns the answers that depend on what a node ignores, merges, has retracted and has spent.
@@ -62,31 +70,5 @@ func (o *organisation) communityState() object {
 		"noise budget":  o.answer("share preview").(object)["noise_budget"],
 		"published":     bodies,
 		byAlias:         strings.Contains(program, "spark/sort"),
-	}
-}
-
-func TestReleasedUnfinishedTrial(t *testing.T) { sinceRelease(t, "0.5.0", testUnfinishedTrial) }
-
-// testUnfinishedTrial upgrades while a trial is still running under the release's supervisor.
-func testUnfinishedTrial(t *testing.T, _ release, o *organisation) {
-	const flags = "--job unfinished --max-runs 1"
-	dir := t.TempDir()
-	o.start()
-	killed := o.searchScript(flags, gated, dir)
-	killed.await("started\n", 1)
-	_ = killed.Process.Kill()
-	_ = killed.Wait()
-	o.stop()
-
-	o.program = binary
-	o.start()
-	resumed := o.searchScript(flags, gated, dir)
-	resumed.await("which is still running", 1)
-	if err := os.Mkdir(filepath.Join(dir, "go"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	resumed.end(0)
-	if runs, claims := o.searched("unfinished"); len(runs) != 1 || !strings.HasSuffix(runs[0], "_OK") || claims > 0 {
-		t.Errorf("the search has the runs %v and %d claims, want one completed run", runs, claims)
 	}
 }
