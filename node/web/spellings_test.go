@@ -9,7 +9,7 @@ import (
 func TestBrowserShowsPartnersAsTheyPublish(t *testing.T) {
 	b, d := startBrowser(t), newDaemon(t, "acme")
 	d.join(t,
-		member{name: "north", topic: "aws-ec2/pyspark/k-means", nodes: allNodes[:6], inputBytes: 90e9},
+		member{name: "north", topic: "aws-emr/pyspark/k-means", nodes: allNodes[:6], inputBytes: 90e9},
 		member{name: "south", topic: "aws-ec2/spark/spark-kmeans", nodes: allNodes[:6], inputBytes: 50e9, exactSizes: true},
 		member{name: "west", topic: "aws-ec2/spark/k.means", nodes: allNodes[:6], inputBytes: 100e9},
 		member{name: "east", topic: "gcp/spark/als", nodes: allNodes[:6]})
@@ -45,6 +45,7 @@ func TestBrowserShowsPartnersAsTheyPublish(t *testing.T) {
 	})
 	b.run("ignore and undo", func(_ *testing.T, b *browser) {
 		d.visit(b, "topic?name=kmeans")
+		b.fill("on", "aws-emr") // only north has run there
 		b.follow("Recommend", "Ignore north")
 		b.await("$('#ranking') && $('[name=program]').value === 'spark/k.means'")
 		b.follow("Recommend", "Undo ignoring north")

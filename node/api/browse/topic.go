@@ -87,7 +87,9 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 		framework = programs[0].label.Framework
 		out.NearestCurves = nearestCurves(contributions, programs[0], req.Msg.GetInputBytes())
 	}
-	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, framework, infrastructuresOf(records)); err != nil {
+	// Those of ignored and retracted records come last, so that a question about one keeps its answer.
+	ofPeers := slices.Concat(infrastructuresOf(records), infrastructuresOf(t.Commons.Held(t.matcher(pattern))))
+	if out.Infrastructures, err = t.Advisor.Infrastructures(ctx, framework, ofPeers); err != nil {
 		return nil, err
 	}
 	return connect.NewResponse(out), nil
