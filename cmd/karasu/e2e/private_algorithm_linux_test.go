@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -34,5 +35,20 @@ func TestASearchAsksBeforeItPublishesAnInventedName(t *testing.T) {
 		if isPublished := o.publishesAlgorithm("project-falcon"); !asksAfterPreview.MatchString(shown) || isPublished != (answer == "y") {
 			t.Fatalf("after the answer %s, the name is published: %t\n%s", answer, isPublished, shown)
 		}
+	}
+}
+
+func TestASitesUserNamesASlurmJobAfterItsSearch(t *testing.T) {
+	t.Parallel()
+	w := newWorkplace(t, newLocalHome(t, "uni", ""), fmt.Sprintf(journeyScript, 4, 900, 2000, 8000)).atSite()
+	const study = "search run --job md --efficiency 70% "
+	w.types(study+submitMD, "", 0, "Result: ", "karasu jobs set md --algorithm NAME.")
+	w.types(study+"--algorithm project-falcon"+submitMD, "", 0, "Result: ", "operator")
+	w.types("jobs show md", "", 0, "uni/mpi/project-falcon", "Publication: unapproved")
+	if w.daemon.publishesAlgorithm("project-falcon") {
+		t.Fatal("the site has published the name without its operator")
+	}
+	if w.daemon.must("share", "approve", "--yes"); !w.daemon.publishesAlgorithm("project-falcon") {
+		t.Error("the operator's approval has not published the job")
 	}
 }

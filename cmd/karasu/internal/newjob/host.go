@@ -106,15 +106,20 @@ func CheckHost(asked, stored *karasuv1.SearchSettings, launcher *wrapper.Launche
 	return nil
 }
 
-// LabelSearch gives the program that a command names to the job's search and its trials, if they have only counted ranks.
-// It reports whether it has changed the job.
+// LabelSearch gives the program that a command names to the job's search and its trials, if they have only counted ranks,
+// or have named only their machines. It reports whether it has changed the job.
 func LabelSearch(a *cmdutil.App, asked *karasuv1.SearchSettings, state *karasuv1.SearchState, launcher *wrapper.Launcher) (bool, error) {
 	stored, steps := state.GetSettings(), state.GetSteps()
 	isIdle := len(steps) > 0 && len(state.GetClaims()) == 0 && !report.IsRemeasuring(state)
-	if !isIdle || stored.GetWorkload().GetInfrastructure() != model.Unlabelled || exceedsHost(stored) {
+	w, searched := asked.GetWorkload(), stored.GetWorkload()
+	labels := &karasuv1.JobLabels{Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}
+	lacksOnlyProgram := isGiven(searched.GetInfrastructure()) && !isGiven(searched.GetAlgorithm())
+	if isIdle && lacksOnlyProgram && isGiven(w.GetAlgorithm()) {
+		return relabel(a, w.GetJob(), labels)
+	}
+	if !isIdle || searched.GetInfrastructure() != model.Unlabelled || exceedsHost(stored) {
 		return false, nil
 	}
-	w := asked.GetWorkload()
 	withGoal := &karasuv1.SearchSettings{
 		Workload: w, MachineTypes: asked.GetMachineTypes(), Configurations: asked.GetConfigurations(), ScaleOuts: asked.GetScaleOuts(),
 		MinEfficiency: stored.GetMinEfficiency(), Objective: stored.GetObjective(), TargetSeconds: stored.GetTargetSeconds(),
@@ -125,19 +130,23 @@ func LabelSearch(a *cmdutil.App, asked *karasuv1.SearchSettings, state *karasuv1
 	if !belongsOnHost(withGoal, steps[0].GetRun(), launcher) || slices.ContainsFunc(steps, exceedsCores) {
 		return false, nil
 	}
-	labels := &karasuv1.JobLabels{Framework: w.GetFramework(), Algorithm: w.GetAlgorithm()}
 	if stored.GetHost() == "" { // the daemon then holds the job for its owner's review, since this machine is only a guess
-		if framework := stored.GetWorkload().GetFramework(); isGiven(framework) {
+		if framework := searched.GetFramework(); isGiven(framework) {
 			w.Framework = cmp.Or(w.GetFramework(), framework)
 		}
 		assumeHost(a, withGoal)
 		labels.Infrastructure, labels.Framework, labels.MachineType = catalog.Hosts, w.GetFramework(), thisHost().Core()
 	}
+	return relabel(a, w.GetJob(), labels)
+}
+
+// relabel reports whether the user's token has allowed the change.
+func relabel(a *cmdutil.App, job string, labels *karasuv1.JobLabels) (bool, error) {
 	daemon, err := cmdutil.Service(a, karasuv1connect.NewJobServiceClient)
 	if err != nil {
 		return false, err
 	}
-	_, err = daemon.UpdateJob(a.Ctx, connect.NewRequest(&karasuv1.UpdateJobRequest{Job: w.GetJob(), Labels: labels}))
+	_, err = daemon.UpdateJob(a.Ctx, connect.NewRequest(&karasuv1.UpdateJobRequest{Job: job, Labels: labels}))
 	switch {
 	case connect.CodeOf(err) == connect.CodePermissionDenied:
 		a.Note("the job stays without labels, because your token may not change them")
