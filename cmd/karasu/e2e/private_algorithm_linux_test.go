@@ -52,3 +52,19 @@ func TestASitesUserNamesASlurmJobAfterItsSearch(t *testing.T) {
 		t.Error("the operator's approval has not published the job")
 	}
 }
+
+func TestReleasedSearchOfAnInventedNameStaysPublished(t *testing.T) {
+	withRelease(t, "0.16.0", func(t *testing.T, _ release, o *organisation) {
+		o.configure("released", "")
+		o.start()
+		o.must(pricedSearch("falcon", "project-falcon")...)
+		o.must("share", "publish")
+		before := o.must("records", "list", "--topic", "aws-ec2/*/*", "--json")
+		o.upgrade()
+		o.must(pricedSearch("hawk", "project-hawk")...)
+		o.must("share", "publish")
+		if after := o.must("records", "list", "--topic", "aws-ec2/*/*", "--json"); after != before || !strings.Contains(before, "project-falcon") {
+			t.Errorf("the records were\n%s\nand are now\n%s", before, after)
+		}
+	})
+}
