@@ -88,7 +88,7 @@ func testUpgradeRecipe(t *testing.T, _ release, o *organisation) {
 
 	old := newHome(t, "rolled-back")
 	old.program = released
-	before, after, _ = strings.Cut(sectionOf(t, upgradeGuide, "Roll back"), "Start its daemon")
+	before, after, _ = strings.Cut(sectionOf(t, upgradeGuide, "Roll back"), "Start the daemon")
 	old.follow(before, "FILE", backup, "DIR", old.home)
 	old.start()
 	old.follow(after)

@@ -38,7 +38,11 @@ func testJobsKeepTheirState(t *testing.T, r release, released *organisation) {
 			answers[query] = member.answer(query)
 		}
 		decisions, err := os.ReadFile(filepath.Join(member.home, "decisions.json"))
-		if err != nil || !strings.Contains(string(decisions), "follow_hubs") {
+		decided := "gpu_models"
+		if r.isBefore("0.16.0") { // since then, members follow their hubs without a decision
+			decided = "follow_hubs"
+		}
+		if err != nil || !strings.Contains(string(decisions), decided) {
 			t.Fatalf("the release's decisions are %q: %v", decisions, err)
 		}
 		member.backUp()
