@@ -28,15 +28,12 @@ func readDepartures(dir string) (departures, error) {
 // Depart notes that the home with this data folder leaves some networks. The note takes effect at the
 // daemon's next start, and only for networks that are no longer in the configuration.
 func Depart(dir string, networks []Network) error {
-	d, err := readDepartures(dir)
-	if err != nil {
-		return err
-	}
-	for _, network := range networks {
-		d.Networks = append(slices.DeleteFunc(d.Networks, network.Overlaps), network)
-	}
-	d.Unfinished = true
-	return statefile.WriteJSON(filepath.Join(dir, departuresFile), d)
+	return statefile.EditJSON(filepath.Join(dir, departuresFile), func(d *departures) {
+		for _, network := range networks {
+			d.Networks = append(slices.DeleteFunc(d.Networks, network.Overlaps), network)
+		}
+		d.Unfinished = true
+	})
 }
 
 // FinishDeparture calls forget if the home has left a network since the last start. configured is as in
@@ -53,8 +50,10 @@ func FinishDeparture(dir, self string, configured Network, forget func(members N
 			return err
 		}
 	}
-	d.Unfinished = false
-	return statefile.WriteJSON(filepath.Join(dir, departuresFile), d)
+	// A departure that a command has noted meanwhile is left to the next start.
+	return statefile.EditJSON(filepath.Join(dir, departuresFile), func(now *departures) {
+		now.Unfinished = !slices.EqualFunc(now.Networks, d.Networks, slices.Equal)
+	})
 }
 
 // forgetNetworks reduces a home to its members and to what it has still joined.

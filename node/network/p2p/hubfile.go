@@ -103,6 +103,8 @@ func (f HubFile) observe(name string, hubs []peer.AddrInfo) (HubChange, error) {
 	return r.change(), err
 }
 
+// update is locked, because karasu join and the daemon both edit the file. Most DNS answers change nothing, and
+// need neither the lock nor a writable folder.
 func (f HubFile) update(name string, edit func(*rememberedHubs)) (rememberedHubs, error) {
 	all, err := f.read()
 	if err != nil {
@@ -113,8 +115,16 @@ func (f HubFile) update(name string, edit func(*rememberedHubs)) (rememberedHubs
 	if f == "" || reflect.DeepEqual(r, all[name]) {
 		return r, nil
 	}
-	all[name] = r
-	return r, statefile.WriteJSON(string(f), all)
+	err = statefile.Locked(string(f), func() error {
+		if all, err = f.read(); err != nil {
+			return err
+		}
+		r = all[name]
+		edit(&r)
+		all[name] = r
+		return statefile.WriteJSON(string(f), all)
+	})
+	return r, err
 }
 
 func (f HubFile) read() (map[string]rememberedHubs, error) {
