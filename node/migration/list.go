@@ -43,6 +43,7 @@ var steps = []step{
 	{name: "neighbours", run: (*Migrator).partFromNeighbours},
 	{name: "API settings", run: (*Migrator).keepPlainHTTP},
 	{name: "allocations", run: (*Migrator).restoreAllocations},
+	{name: "deleted data", run: (*Migrator).eraseDeletedData},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.
@@ -99,3 +100,6 @@ func (m *Migrator) noteApprovedRuns(ctx context.Context) error {
 func (m *Migrator) restoreAllocations(ctx context.Context) error {
 	return m.DB.MigrateSizesWithoutGPUs(ctx, m.progress.within(ctx))
 }
+
+// eraseDeletedData removes from the database's files, at the next start, what releases up to 0.16.0 only marked as deleted.
+func (m *Migrator) eraseDeletedData(context.Context) error { return m.DB.EraseDeleted() }

@@ -119,6 +119,9 @@ func (d *DB) MigrateExecutions(ctx context.Context, progress func(done, total in
 	})
 }
 
+// EraseDeleted makes all that has been deleted so far leave the database's files when it is next opened.
+func (d *DB) EraseDeleted() error { return d.kv.Update((*kv.Txn).Erase) }
+
 // Releases up to 0.15.0 noted among the cached results which holds they had taken over from their predecessors.
 const (
 	// holdsCompleteKey has the ID of the program that had named the executions when no hold was missing. A release
