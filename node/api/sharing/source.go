@@ -23,7 +23,7 @@ const (
 	reasonUpgraded       = "an upgrade changed what it would publish; see karasu share approve"
 	reasonOpenStudy      = "its study has not ended; resume it, or run karasu search stop"
 	reasonRecovered      = "its recovered study has sizes that this home has no runs of, and stays published instead; see karasu share retract"
-	reasonUnnamed        = "this personal home publishes nothing until you run karasu join"
+	reasonUnnamed        = "this personal home publishes nothing until you run karasu join or karasu invite"
 )
 
 func reasonUnlabelled(job string) string {
