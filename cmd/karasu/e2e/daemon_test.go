@@ -81,7 +81,7 @@ func (o *organisation) start() {
 func (o *organisation) launch(flags ...string) {
 	o.t.Helper()
 	o.log = &safeBuffer{}
-	args := append(o.commandLine("daemon"), flags...)
+	args := o.commandLine(append([]string{"daemon"}, flags...)...)
 	o.cmd = exec.Command(args[0], args[1:]...)
 	o.cmd.Env = append(os.Environ(), "KARASU_HOME="+o.home)
 	o.cmd.Stderr = o.log

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,7 @@ func (n namespace) homeFor(released *organisation, name string) *organisation {
 // isolateIfKept moves a home into a namespace if the ports that it remembers of its peers may now be another's.
 func (o *organisation) isolateIfKept(r release) {
 	if r.isKept {
-		o.inside = append(newNamespace(o.t).enter(), o.inside...)
+		o.inside = slices.Concat(newNamespace(o.t).enter(), o.inside)
 	}
 }
 
