@@ -35,7 +35,7 @@ func TestReleasedHoldsOutlastANewStyleOfTheirFramework(t *testing.T) {
 			o.start()
 			user := person{organisation: o}
 			for i, framework := range []string{"vllm", "llama.cpp", "openmm", "spark"} {
-				labels := fmt.Sprintf(" --job j%d --infrastructure aws-ec2 --framework %s --algorithm chat", 1000+i, framework)
+				labels := fmt.Sprintf(" --job j%d --infrastructure aws-ec2 --framework %s --algorithm sort", 1000+i, framework)
 				user.line("search start --machine-types m5.xlarge --nodes 1,2,4 --target 3h" + labels)
 				for _, nodes := range []int{1, 2, 4} {
 					user.line(fmt.Sprintf("search report --job j%d --config %dxm5.xlarge --runtime %d", 1000+i, nodes, 100+9600/nodes))
