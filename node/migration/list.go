@@ -2,7 +2,9 @@ package migration
 
 import (
 	"context"
+	"os"
 
+	"github.com/karasu-project/karasu/node/api/ignored"
 	"github.com/karasu-project/karasu/node/base/conceal"
 	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/node/training/elastic"
@@ -44,6 +46,7 @@ var steps = []step{
 	{name: "API settings", run: (*Migrator).keepPlainHTTP},
 	{name: "allocations", run: (*Migrator).restoreAllocations},
 	{name: "deleted data", run: (*Migrator).eraseDeletedData},
+	{name: "exclusions", run: (*Migrator).keepExclusions},
 }
 
 // indexRuns replaces the indexes of release 0.1.0.
@@ -103,3 +106,11 @@ func (m *Migrator) restoreAllocations(ctx context.Context) error {
 
 // eraseDeletedData removes from the database's files, at the next start, what releases up to 0.16.0 only marked as deleted.
 func (m *Migrator) eraseDeletedData(context.Context) error { return m.DB.EraseDeleted() }
+
+// keepExclusions leaves a hub's exclusions as they are, even if it has been upgraded and rolled back before.
+func (m *Migrator) keepExclusions(context.Context) error {
+	if _, err := os.Stat(m.options.Home.HoldFile()); err == nil { // the list is a backup's, so later decisions must win
+		return nil
+	}
+	return ignored.MigrateDecisions(m.options.Home.HubExclusionsFile(), m.options.Commons)
+}

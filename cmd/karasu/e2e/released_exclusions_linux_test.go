@@ -44,3 +44,35 @@ func TestReleasedMemberFollowsARestoredHub(t *testing.T) {
 		objector.awaits("wrf", true)
 	})
 }
+
+// After a rollback, the members return the hub's signed decisions to a release that cannot revise them.
+func TestReleasedHubKeepsWhatItLiftedAfterARollback(t *testing.T) {
+	withRelease(t, "0.16.0", func(t *testing.T, _ release, released *organisation) {
+		hub := startHomeOf(t, released.program, "hub", "--hub")
+		member, author := startHome(t, "member", "--bootstrap", hub.address), startHome(t, "author", "--bootstrap", hub.address)
+		author.studies("wrf", member)
+		hasDecision := func(h loopbackHome) func() bool {
+			return func() bool { return strings.Contains(h.line("records list --json"), "excluded/") }
+		}
+		hub.upgrade()
+		hub.line("peers ignore author --stop-forwarding")
+		member.eventually("the member has the decision", hasDecision(member))
+
+		hub.stop()
+		backup := filepath.Join(hub.home, "before-migration.tar.gz")
+		hub.home, hub.program = newHome(t, "rolled-back").home, released.program
+		hub.must("restore", backup)
+		hub.start()
+		hub.eventually("the decision returns", hasDecision(hub))
+		hub.line("share resume --yes")
+		hub.line("peers ignore author --stop-forwarding")
+		hub.line("peers ignore author --undo")
+		member.awaits("wrf", true)
+
+		hub.upgrade()
+		author.studies("namd", hub, member)
+		if list := hub.line("peers ignore"); strings.Contains(list, "author") {
+			t.Errorf("the upgrade has revived an exclusion:\n%s", list)
+		}
+	})
+}

@@ -26,6 +26,7 @@ func TestAPersonalHomesRetractionOutlastsAnOutage(t *testing.T) {
 
 	hub.stop()
 	ada.types("share retract --job first", "", 0, "No peer has confirmed 2 retractions", "for up to a day")
+	ada.types("status", "", 0, "after a day while a retraction is pending")
 	ada.types("daemon --stop", "", 0)
 	ada.awaitNoProcess()
 	if out, _, _ := ada.run("doctor"); !strings.Contains(out, "2 retractions in aws-ec2/spark/kmeans") {

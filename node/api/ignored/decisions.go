@@ -24,8 +24,6 @@ import (
 // A renewal keeps the revision, so that it cannot outrank a later decision which the hub has yet to get back.
 
 const (
-	// gather waits for changes of the commons that come close together.
-	gather = 100 * time.Millisecond
 	// renewalCheck is how often a quiet hub looks for decisions that are past half of their lifetime.
 	renewalCheck = time.Hour
 	day          = 24 * time.Hour
@@ -43,22 +41,9 @@ type decision struct {
 func (s *Service) Run(ctx context.Context) {
 	changed, unsubscribe := s.opts.Commons.Subscribe()
 	defer unsubscribe()
-	tick := time.NewTicker(renewalCheck)
-	defer tick.Stop()
-	for {
+	watchdog.OnChange(ctx, changed, renewalCheck, func() {
 		watchdog.Complain(ctx, s.opts.Logger, "update the hubs' exclusions", s.Update(ctx))
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-changed:
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(gather):
-			}
-		}
-	}
+	})
 }
 
 // Update applies the stored decisions of this node and of its hubs. A hub then signs those that lack a lasting record.
@@ -143,7 +128,7 @@ func (s *Service) withOwnDecisions() []entry {
 		at := slices.IndexFunc(entries, decided.hasSubjectOf)
 		isAnnounced := at >= 0 && entries[at].Announced
 		switch {
-		case isAnnounced && entries[at].Revision >= d.revision:
+		case d.revision < s.hubs.OutdatedBelow, isAnnounced && entries[at].Revision >= d.revision:
 		case d.Lifted && isAnnounced:
 			entries = slices.Delete(entries, at, at+1)
 		case !d.Lifted:
@@ -158,7 +143,7 @@ func (s *Service) withOwnDecisions() []entry {
 	return entries
 }
 
-// signDue signs each announced entry whose decision has no record, and renews the records that are due.
+// signDue signs each announced entry whose decision has no record, and replaces the records that are outdated or old.
 func (s *Service) signDue(ctx context.Context) error {
 	var errs []error
 	self := s.opts.Hubs.Signer.Host()
@@ -170,9 +155,14 @@ func (s *Service) signDue(ctx context.Context) error {
 	}
 	now := s.opts.Commons.Now()
 	for _, d := range s.decisionsOf(self) {
+		e := entryOf("", d.Exclusion)
 		isPastHalf := now.After(d.created.Add(d.notAfter.Sub(d.created) / 2))
-		if _, until := s.lifetime(); isPastHalf && until.Sub(d.notAfter) >= day {
-			errs = append(errs, s.sign(ctx, entryOf("", d.Exclusion), d.Lifted, d.revision))
+		switch _, until := s.lifetime(); {
+		case d.revision < s.hubs.OutdatedBelow:
+			at := s.find(e)
+			errs = append(errs, s.sign(ctx, e, at < 0 || !s.entries[at].Announced, s.hubs.OutdatedBelow))
+		case isPastHalf && until.Sub(d.notAfter) >= day:
+			errs = append(errs, s.sign(ctx, e, d.Lifted, d.revision))
 		}
 	}
 	return errors.Join(errs...)

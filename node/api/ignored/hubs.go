@@ -41,6 +41,8 @@ type hubLists struct {
 	// Signers are the hubs whose latest greeting said that they sign their decisions. The records of any other are
 	// outdated, as they are after its return to a release without them.
 	Signers []peer.ID `json:"signers,omitempty"`
+	// OutdatedBelow is the revision under which this hub's own list outranks its signed decisions; see [MigrateDecisions].
+	OutdatedBelow uint64 `json:"outdated_below,omitempty"`
 	// Overridden are those that the user has undone, for whichever hub lists them.
 	Overridden []entry `json:"overridden,omitempty"`
 }

@@ -37,8 +37,6 @@ var (
 )
 
 const (
-	// gather waits for changes of the commons that come close together.
-	gather = 100 * time.Millisecond
 	// lookAgain is how often delegations are looked at for their end.
 	lookAgain = time.Minute
 	// maxLeap bounds by how much an admin's list may be above the one that made it an
@@ -182,27 +180,14 @@ func (c *Circle) Open() bool { return c.Name == "" }
 func (c *Circle) Run(ctx context.Context) {
 	changed, unsubscribe := c.Store.Subscribe()
 	defer unsubscribe()
-	tick := time.NewTicker(lookAgain)
-	defer tick.Stop()
-	for {
+	watchdog.OnChange(ctx, changed, lookAgain, func() {
 		if err := watchdog.Do(ctx, "reading the membership list", c.Update); err != nil && ctx.Err() == nil {
 			c.Logger.ErrorContext(ctx, "cannot read the membership list", "error", err)
 		}
 		if err := watchdog.Do(ctx, "renewing the membership list", c.Renew); err != nil && ctx.Err() == nil {
 			c.Logger.ErrorContext(ctx, "cannot renew the membership list", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-changed:
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(gather):
-			}
-		}
-	}
+	})
 }
 
 // Update takes over what the commons say now. That is in effect when it returns, even if another call has found the change.

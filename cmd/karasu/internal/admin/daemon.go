@@ -104,7 +104,10 @@ func stopOnDemand(a *cmdutil.App, home ondemand.Home) error {
 	}
 	result := "No daemon that a command has started is running."
 	if stopped {
-		result = "Stopped the daemon. The next command starts it again."
+		result = "Stopped the daemon. The next command that needs it, such as karasu status, starts it again."
+		if settings, _ := a.LocalConfig(); settings.IsPersonalHub() {
+			result += " Until then, members cannot reach it, and invitations do not work."
+		}
 	}
 	_, err = fmt.Fprintln(a.Screen(), result)
 	return err

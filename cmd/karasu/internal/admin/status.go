@@ -147,7 +147,11 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "exchanged     %s\n", cmdutil.Ago(last, a.Now()))
 		}
 		if idle := s.GetIdleExitSeconds(); idle > 0 {
-			fmt.Fprintf(w, "daemon        started on demand; exits after %s without a request\n", report.Seconds(idle))
+			fmt.Fprintf(w, "daemon        started on demand; exits after %s without a request", report.Seconds(idle))
+			if awaitsDelivery := s.GetUnconfirmedRetractions() > 0 && len(s.GetNetworks()) > 0 && !s.GetSharingHeld(); awaitsDelivery {
+				w.WriteString(", or after a day while a retraction is pending")
+			}
+			w.WriteString("\n")
 		}
 		fmt.Fprintf(w, "up            %s\n", report.Seconds(s.GetUptimeSeconds()))
 		fmt.Fprintf(w, "version       %s\n", report.Clean(s.GetVersion()))

@@ -164,7 +164,7 @@ func (f *founding) found() error {
 	}
 	f.app.Note("founded circle %s; this daemon is its hub and now accepts members only", f.Circle)
 	if isPersonal {
-		f.app.Note("the daemon now keeps running, so that members can reach it; any command, such as karasu status, starts it again after a reboot. "+
+		f.app.Note("the daemon now keeps running, so that members can reach it; karasu status starts it again after a reboot. "+
 			"If this machine ends your processes when you log out, run this as a service: %s", f.app.DaemonCommand())
 	}
 	return nil
