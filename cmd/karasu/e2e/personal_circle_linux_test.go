@@ -42,7 +42,7 @@ func TestTwoPersonalHomesShareAStudy(t *testing.T) {
 		t.Errorf("the founder had %d runs:\n%s", runs, status)
 	}
 
-	// An invitation outlasts the founder's daemon, which any command starts again.
+	// An invitation outlasts the founder's daemon, which a command starts again.
 	later := invitationIn(t, ada.must("invite", "cy"))
 	ada.types("daemon --stop", "", 0, "Stopped")
 	ada.awaitNoProcess()
@@ -101,4 +101,17 @@ func TestAPersonalFounderSeesWhatIsPublishedAndDeleted(t *testing.T) {
 	if runs := ada.status().Runs; runs != 4 || !ada.hasSummaryOf("Uni") {
 		t.Errorf("the founder has %d runs, or lacks its own summary", runs)
 	}
+}
+
+func TestAFounderIsToldOfAStudyThatAwaitsApproval(t *testing.T) {
+	t.Parallel()
+	office, lab := linkedHosts(t)
+	ada, bo := office.person("ada"), lab.person("bo")
+	ada.types("search run --job wings --infrastructure aws-ec2 --framework spark --algorithm falcon --input 20GB"+
+		" -- ../../../scripts/examples/kmeans {nodes} {machine_type} 20", "", 0, "Result: ")
+	bo.must("init", "--personal")
+	out := ada.types("invite bo --circle lab --org Uni --yes", "", 0, "Withheld: wings: not approved yet; see karasu share approve")
+	ada.types("share approve --job wings --yes", "", 0)
+	bo.types(invitationIn(t, out)+" --yes", "", 0, "Joined circle lab")
+	bo.eventually("the study arrives", func() bool { return bo.hasSummaryOf("Uni") })
 }

@@ -108,6 +108,7 @@ func (f *founding) preview() error {
 	}
 	return asMember.printPreview(f.app, func(w *bytes.Buffer) {
 		asMember.printPublication(f.app, w, own, f.home, f.Org)
+		printWithheld(w, own.GetWithheld())
 		fmt.Fprintf(w, "\nThis home becomes the hub of circle %s, and keeps all its runs.\n", f.Circle)
 		fmt.Fprintln(w, "Current and future members see your organisation's name, addresses, topics and any records above.")
 		if len(f.plan.Opens) > 0 {
@@ -120,6 +121,14 @@ func (f *founding) preview() error {
 				"To retract it, first run: karasu leave\n", report.Clean(report.Listed(f.plan.Removed)))
 		}
 	})
+}
+
+// printWithheld names the first jobs that members will not get, since one of them may be why the circle is founded.
+func printWithheld(w *bytes.Buffer, withheld []*karasuv1.WithheldWorkload) {
+	const maxListed = 5
+	for _, x := range withheld[:min(len(withheld), maxListed)] {
+		fmt.Fprintf(w, "Withheld: %s: %s.\n", report.Clean(cmp.Or(x.GetJob(), x.GetTopic())), report.Clean(x.GetReason()))
+	}
 }
 
 // printOutsiders lists whose records a new circle deletes: those of everyone but the founder and whom it trusts.
