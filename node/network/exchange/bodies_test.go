@@ -43,7 +43,7 @@ func TestBodiesOfEveryKind(t *testing.T) {
 		}
 		t.Run(k.String(), func(t *testing.T) {
 			verdict := Reject
-			if k == karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS {
+			if k == karasuv1.RecordKind_RECORD_KIND_TRAINING_SPEEDS || k == karasuv1.RecordKind_RECORD_KIND_EXCLUSION {
 				verdict = Ignore
 			}
 			if refusal := of(k, "stage/stage-trees/1"); refusal == nil || refusal.Reason != BadBody || refusal.Verdict != verdict || refusal.text() == string(BadBody) {
