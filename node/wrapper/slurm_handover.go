@@ -279,7 +279,11 @@ func isInDoubt(search *karasuv1.SearchState, doubts []*karasuv1.Doubt, own *kara
 	if own == nil && search != nil {
 		return search.GetInDoubt()
 	}
-	return rationale.InDoubt(doubts, own, search == nil || search.GetSettings().GetMinEfficiency() > 0)
+	move := rationale.Move{Own: own, Named: search.GetIncumbent().GetConfiguration(), Goal: rationale.GoalOfSearch(search.GetSettings())}
+	if search == nil {
+		move.Goal = rationale.Study
+	}
+	return rationale.InDoubt(doubts, move)
 }
 
 // decide stands in for a daemon that has made no decision, because it is older or knows neither a result nor the script's size.

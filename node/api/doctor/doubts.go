@@ -15,7 +15,7 @@ func (c *checks) doubts(all []*karasuv1.Doubt, homePublishes bool) {
 		switch reason := model.DoubtReason(d.GetReason()); {
 		case reason == model.DoubtGuessedReading: // a table may stay private for good
 		case d.GetUnlabelled() || !homePublishes:
-			if rationale.InDoubt([]*karasuv1.Doubt{d}, nil, true) {
+			if rationale.MayDecide([]*karasuv1.Doubt{d}) {
 				unconfirmed = append(unconfirmed, d.GetJob())
 			}
 		default:

@@ -46,17 +46,19 @@ func restsOnFailures(j *sizing.Assessment, a policy.Advice) bool {
 }
 
 // judgeLogs returns the doubts about a job that is not stored, and what they decide.
-func (s *Service) judgeLogs(ctx context.Context, j *sizing.Assessment) ([]*karasuv1.Doubt, standing) {
+func (s *Service) judgeLogs(ctx context.Context, j *sizing.Assessment, advised model.Configuration) ([]*karasuv1.Doubt, standing) {
 	counted := slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *history.Run) bool { return r.Verdict != "" })
 	if len(counted) == 0 {
 		return nil, standing{}
 	}
 	doubts := s.doubtsOfLogs(ctx, counted)
+	move := rationale.Move{Named: wire.FromConfiguration(advised)}
 	size, isKnown := jobs.SizeInProduction(history.Plain(counted))
 	if !isKnown {
-		return doubts, standing{isInDoubt: rationale.InDoubt(doubts, nil, false)}
+		return doubts, standing{isInDoubt: rationale.InDoubt(doubts, move)}
 	}
-	return doubts, standing{rationale.InDoubt(doubts, wire.FromConfiguration(size), false), size}
+	move.Own = wire.FromConfiguration(size)
+	return doubts, standing{rationale.InDoubt(doubts, move), size}
 }
 
 // onKeptSize assesses a job that has only trials again, with the size that it keeps in place of its search's best one.

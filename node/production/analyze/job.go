@@ -159,7 +159,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
 	var ofLogs []*karasuv1.Doubt
 	if s.doubtsOfLogs != nil {
-		ofLogs, doubts = s.judgeLogs(ctx, j)
+		ofLogs, doubts = s.judgeLogs(ctx, j, a.advice.Size)
 	}
 	if doubts.isInDoubt && !restsOnFailures(j, a.advice) {
 		a = withhold(onKeptSize(j, request, doubts.kept), advice.Point(j, a.advice.Size), runs, doubts.kept)

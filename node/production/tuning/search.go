@@ -51,7 +51,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	compared := cmp.Or(f.Requested, f.Present.Size, f.Own)
 	// A baseline on another machine type than the result is no fallback, but a job in doubt has nothing else.
 	named, isStudy := l.terms.GetBaseline(), searched.GetMinEfficiency() > 0
-	inDoubt := rationale.InDoubt(doubts, cmp.Or(compared, named), isStudy)
+	inDoubt := rationale.InDoubt(doubts, rationale.Move{Own: cmp.Or(compared, named), Named: result, Goal: rationale.GoalOfSearch(searched)})
 	if inDoubt && compared == nil && named != nil && canApply(r, named) {
 		f.Own = named
 	}

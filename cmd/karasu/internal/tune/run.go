@@ -124,7 +124,7 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 	}
 	if daemonHasAnswered := errors.Unwrap(err) == nil; daemonHasAnswered {
 		doubts, _ := a.ListDoubts(job.Request.GetJob()) // they only add to the error
-		isInDoubt := rationale.InDoubt(doubts, nil, true)
+		isInDoubt := rationale.MayDecide(doubts)
 		if isInDoubt {
 			a.NoteDoubts(doubts)
 		}
