@@ -23,7 +23,7 @@ func (a *App) mountServices() {
 	jobs.LoaderOf(a.advisor.Runs).NameWith(a.private, a.importer.Name)
 	a.server.Mount(karasuv1connect.NewAnalyzeServiceHandler(a.analyses, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewAdoptionServiceHandler(taskmatch.New(a.private), a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(a.sharing, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewApprovalServiceHandler(reviewHandler{a.sharing, a.tuning}, a.server.HandlerOptions()))
 	files := transfer.Service{Commons: a.commons, Signer: a.signer, Exchange: a.exchange, Audit: a.audit, Held: a.hold.Active, NeverLeft: a.publication.NeverLeft, AwaitPublication: a.sharing.PublishDue}
 	topics := a.Topics()
 	a.server.Mount(karasuv1connect.NewCommonsServiceHandler(commonsService{files, topics}, a.server.HandlerOptions()))
@@ -36,7 +36,6 @@ func (a *App) mountServices() {
 	a.server.Mount(karasuv1connect.NewJobServiceHandler(changes, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewMaintenanceServiceHandler(api.MaintenanceService{Resume: a.publication.Resume, Prune: a.Runs().Prune}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewProgramServiceHandler(topics, a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewTrialServiceHandler(api.TrialService{Director: a.advisor.TrialService()}, a.server.HandlerOptions()))
-	a.server.Mount(karasuv1connect.NewReviewServiceHandler(a.sharing, a.server.HandlerOptions()))
+	a.server.Mount(karasuv1connect.NewReviewServiceHandler(reviewHandler{a.sharing, a.tuning}, a.server.HandlerOptions()))
 	a.server.Mount(karasuv1connect.NewPublicationServiceHandler(a.sharing, a.server.HandlerOptions()))
 }

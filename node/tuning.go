@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/api/sharing"
 	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -57,4 +58,26 @@ func (h tuneHandler) UpdateTuning(ctx context.Context, r *connect.Request[karasu
 		h.app.complain(ctx, "save a tuning control for offline runs", wrapper.NewSpool(h.app.home.DataDir, "").Overrule(r.Msg, res.Msg.GetTuning()))
 	}
 	return res, err
+}
+
+// reviewHandler lets tuning follow an owner's decision on a job's doubts at once.
+type reviewHandler struct {
+	*sharing.Service
+	tuning *tuning.Service
+}
+
+func (h reviewHandler) ConfirmRuns(ctx context.Context, r *connect.Request[karasuv1.ConfirmRunsRequest]) (*connect.Response[karasuv1.ConfirmRunsResponse], error) {
+	res, err := h.Service.ConfirmRuns(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return res, h.tuning.Reconsider(ctx, r.Msg.GetJob())
+}
+
+func (h reviewHandler) ApproveJobs(ctx context.Context, r *connect.Request[karasuv1.ApproveJobsRequest]) (*connect.Response[karasuv1.ApproveJobsResponse], error) {
+	res, err := h.Service.ApproveJobs(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return res, h.tuning.Reconsider(ctx, r.Msg.GetJobs()...)
 }

@@ -79,7 +79,7 @@ type Commons interface {
 	Usable(match func(model.Topic) bool) []commons.Entry
 }
 
-// Options of an [Advisor]. All fields but Join, Labels, Analyze, Methods, FitInBackground, IsHeld, Doubts and MinPublishedRuns are needed.
+// Options of an [Advisor]. All fields but Join, Labels, Methods, FitInBackground, IsHeld, Doubts and MinPublishedRuns are needed.
 type Options struct {
 	Organisation string
 	// Self says in whose name the node signs, which may change.
@@ -108,8 +108,6 @@ type Options struct {
 	// reports whether the hub from which the node would fetch them is unreachable. It must not block.
 	Unstored func() (records map[model.Topic]int, isHubDown bool)
 	Now      func() time.Time
-	// Analyze, if set, replaces the analysis that is attached to a recommendation.
-	Analyze func(context.Context, *karasuv1.AnalyzeJobRequest) (*karasuv1.JobAnalysis, error)
 	// Methods are search methods besides those of [search.Names].
 	Methods []search.Method
 	// FitInBackground fits pooled models when records arrive, until the advisor is closed. Otherwise the

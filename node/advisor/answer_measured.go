@@ -1,6 +1,8 @@
 package advisor
 
 import (
+	"cmp"
+
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -28,6 +30,13 @@ func (a *Advisor) renderMeasured(q question, ev *evaluation) *karasuv1.Recommend
 		}
 		first.Configuration = asked
 		out.Predictions, out.Tried = []*karasuv1.Prediction{first}, []*karasuv1.Configuration{asked}
+	}
+	out.Answer = &karasuv1.Answer{
+		Action: karasuv1.AnswerAction_ANSWER_ACTION_KEEP, Prediction: cmp.Or(cmp.Or(out.GetPredictions()...), out.GetLatest()),
+		Reason: karasuv1.AnswerReason_ANSWER_REASON_ONLY_MEASURED,
+	}
+	if out.GetAnswer().GetPrediction() == nil {
+		out.Answer.Action = karasuv1.AnswerAction_ANSWER_ACTION_NONE
 	}
 	return out
 }

@@ -33,7 +33,7 @@ func (a *Advisor) answerNew(ctx context.Context, q question, ev *evaluation) (*a
 	}
 	sources := ev.sources()
 	return &answer{
-		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), abandoned: abandoned,
+		model: ev, ranking: ranked, credits: a.credits(ev, ranked.options), stopped: abandoned,
 		alone: alone, peers: ev.firstPeerEffect(ranked, alone), sources: sources,
 		caveats: append(ev.firstRunCaveats(q, ranked), omissionCaveats(sources.GetOmitted(), ev.workload.Algorithm)...),
 	}, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/advisor/choice"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/deadline"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/goal"
@@ -18,9 +19,15 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// Sweep predicts a job's runtime on many configurations and, with a deadline or a job's goal, says which is the best.
-// With the default method, that is what [Advisor.Recommend] answers. Errors are those of [Advisor.Predict].
+// Sweep is [Advisor.SweepFor] for a job that is not in production.
 func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
+	return a.SweepFor(ctx, nil, req)
+}
+
+// SweepFor predicts a job's runtime on many configurations and, with a deadline or a job's goal, says which is the best.
+// With the default method, that is what [Advisor.Recommend] answers. A job in doubt gets only the forecasts. Errors are those
+// of [Advisor.Predict].
+func (a *Advisor) SweepFor(ctx context.Context, standing rationale.Standing, req *karasuv1.SweepRequest) (*karasuv1.SweepResponse, error) {
 	q, err := a.questionOfSweep(ctx, req)
 	if err != nil {
 		return nil, err
@@ -67,7 +74,21 @@ func (a *Advisor) Sweep(ctx context.Context, req *karasuv1.SweepRequest) (*karas
 		f.basis.Notes = append(f.basis.Notes, "a run on the chosen size is expected to exceed the budget, at "+report.Dollars(usd))
 	}
 	out.Predictions = f.predictions
+	if standing != nil && standing.Rule(proposalOfSweep(out, wanted.ObjectiveNames())).IsInDoubt() {
+		out.Answer, out.Choice = nil, nil
+		if curve := out.GetScaling(); curve != nil {
+			curve.ChosenNodes, curve.MinEfficiency = 0, 0
+		}
+	}
 	return out, nil
+}
+
+func proposalOfSweep(s *karasuv1.SweepResponse, objective string) rationale.Proposal {
+	p := rationale.Proposal{Goal: rationale.GoalOf(objective, s.GetScaling().GetMinEfficiency())}
+	if chosen := cmp.Or(s.GetAnswer().GetChoice(), s.GetChoice()); chosen != nil {
+		p.Size = &karasuv1.Configuration{MachineType: chosen.GetMachineType(), ScaleOut: chosen.GetNodes()}
+	}
+	return p
 }
 
 // answerDeadline chooses among a sweep's predictions, and adds what is to be known of the choice to its notes.

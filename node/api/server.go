@@ -48,8 +48,6 @@ type Options struct {
 	// Track, unless nil, is called when a request begins, and its result when that ends. The job is
 	// empty if the request names none. Streams are not tracked, since they may last long by design.
 	Track func(procedure, job string) (end func())
-	// Annotate, unless nil, may add to the message of each successful answer.
-	Annotate func(ctx context.Context, request, response any) error
 	// Confine limits tokens with [ScopeUser]; nil denies them everything.
 	Confine Confinement
 }
@@ -76,7 +74,7 @@ func NewServer(service karasuv1connect.KarasuServiceHandler, o Options) *Server 
 // HandlerOptions returns the size limit, codecs, error codes and metrics common to all services.
 func (s *Server) HandlerOptions() connect.HandlerOption {
 	outermost := connect.WithInterceptors(connect.UnaryInterceptorFunc(s.confine), connect.UnaryInterceptorFunc(s.track),
-		connect.UnaryInterceptorFunc(s.logChanges), connect.UnaryInterceptorFunc(s.annotate), connect.UnaryInterceptorFunc(keepStoredOnly))
+		connect.UnaryInterceptorFunc(s.logChanges), connect.UnaryInterceptorFunc(keepStoredOnly))
 	return connect.WithHandlerOptions(outermost, connect.WithHandlerOptions(handlerOptions(s.opts.Observer)...))
 }
 

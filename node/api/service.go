@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/production/analyze"
+	"github.com/karasu-project/karasu/node/production/tuning"
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/node/training/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -64,8 +66,12 @@ type Service struct {
 	Advisor     *advisor.Advisor
 	Checkpoints Checkpoints
 	Elastic     *elastic.Service
-	// Analyses may be nil. It tells whether the job of a recommendation has stopped running.
+	Sharing     Sharing
+	Tuning      *tuning.Service
+	// Analyses tells whether the job of a recommendation has stopped running.
 	Analyses *analyze.Service
+	// FirstExchangeUnfinished reports whether the home has joined a network, but has not yet received all of its records.
+	FirstExchangeUnfinished func() bool
 }
 
 // reply wraps a message, or passes the error on.
@@ -146,12 +152,15 @@ func (s *Service) DeleteRuns(ctx context.Context, req *connect.Request[karasuv1.
 // StartSearch implements the service.
 func (s *Service) StartSearch(ctx context.Context, req *connect.Request[karasuv1.StartSearchRequest]) (*connect.Response[karasuv1.StartSearchResponse], error) {
 	state, err := s.Advisor.StartSearch(ctx, req.Msg)
-	return reply(&karasuv1.StartSearchResponse{State: state}, err)
+	return reply(&karasuv1.StartSearchResponse{State: state}, cmp.Or(err, s.addDoubts(ctx, state)))
 }
 
 // NextConfiguration implements the service.
 func (s *Service) NextConfiguration(ctx context.Context, req *connect.Request[karasuv1.NextConfigurationRequest]) (*connect.Response[karasuv1.NextConfigurationResponse], error) {
 	next, err := s.Advisor.Suggest(ctx, req.Msg)
+	if err == nil && req.Msg.GetAtLimit() {
+		s.Sharing.PublishSoon(model.NormalizeName(req.Msg.GetJob()))
+	}
 	return reply(&karasuv1.NextConfigurationResponse{Suggestion: next}, err)
 }
 
@@ -160,45 +169,26 @@ func (s *Service) ReportRun(ctx context.Context, req *connect.Request[karasuv1.R
 	// What cannot be expected cannot be reported either, which Report says best.
 	expected, _ := s.Advisor.Expect(ctx, req.Msg.GetJob(), req.Msg.GetConfiguration())
 	state, err := s.Advisor.Report(ctx, req.Msg)
-	return reply(&karasuv1.ReportRunResponse{State: redactSearch(ctx, state, req.Msg.GetAbandon()), Expected: expected}, err)
+	if err != nil {
+		return nil, err
+	}
+	state = redactSearch(ctx, state, req.Msg.GetAbandon())
+	err = s.addDoubts(ctx, state)
+	if wasLast := state.GetNext().GetStop() && len(state.GetClaims()) == 0; wasLast {
+		s.Sharing.PublishSoon(state.GetSettings().GetWorkload().GetJob())
+	}
+	return reply(&karasuv1.ReportRunResponse{State: state, Expected: expected}, err)
 }
 
 // UndoReport implements the service.
 func (s *Service) UndoReport(ctx context.Context, req *connect.Request[karasuv1.UndoReportRequest]) (*connect.Response[karasuv1.UndoReportResponse], error) {
 	state, run, err := s.Advisor.Undo(ctx, req.Msg.GetJob())
-	return reply(&karasuv1.UndoReportResponse{State: state, Run: wire.FromRun(run)}, err)
-}
-
-// GetSearch implements the service.
-func (s *Service) GetSearch(ctx context.Context, req *connect.Request[karasuv1.GetSearchRequest]) (*connect.Response[karasuv1.GetSearchResponse], error) {
-	state, err := s.Advisor.Describe(ctx, req.Msg)
-	if err == nil && req.Msg.GetVerdicts() {
-		err = s.Advisor.AddVerdicts(ctx, state.GetWeights())
-	}
-	return reply(&karasuv1.GetSearchResponse{State: state}, err)
-}
-
-// ListSearches implements the service.
-func (s *Service) ListSearches(ctx context.Context, _ *connect.Request[karasuv1.ListSearchesRequest]) (*connect.Response[karasuv1.ListSearchesResponse], error) {
-	searches, err := s.Advisor.List(ctx)
-	return reply(&karasuv1.ListSearchesResponse{Searches: searches}, err)
+	return reply(&karasuv1.UndoReportResponse{State: state, Run: wire.FromRun(run)}, cmp.Or(err, s.addDoubts(ctx, state)))
 }
 
 // DeleteSearch implements the service.
 func (s *Service) DeleteSearch(ctx context.Context, req *connect.Request[karasuv1.DeleteSearchRequest]) (*connect.Response[karasuv1.DeleteSearchResponse], error) {
 	return reply(&karasuv1.DeleteSearchResponse{}, s.Advisor.Delete(ctx, req.Msg.GetJob()))
-}
-
-// Recommend implements the service.
-func (s *Service) Recommend(ctx context.Context, req *connect.Request[karasuv1.RecommendRequest]) (*connect.Response[karasuv1.RecommendResponse], error) {
-	r, err := s.Advisor.Recommend(ctx, req.Msg.GetSettings(), req.Msg.GetCurrent())
-	if r.GetAnalysis() != nil && s.Analyses != nil {
-		r.Analysis, err = s.Analyses.MarkInactive(ctx, r.GetAnalysis())
-	}
-	if err == nil && req.Msg.GetVerdicts() {
-		err = s.Advisor.AddVerdicts(ctx, r.GetWeights())
-	}
-	return reply(r, err)
 }
 
 // PreviewShare implements the service.

@@ -16,6 +16,8 @@ var errTrialsNeedRead = errors.New("a token that runs trials needs the scopes re
 // production jobs, so it can read what their sizes mean, but it cannot change that.
 type TrialService struct {
 	Director karasuv1connect.TrialServiceHandler
+	// Main adds the doubts to a search.
+	Main *Service
 }
 
 // GetLogbook implements the service.
@@ -46,7 +48,11 @@ func (s TrialService) SaveSetup(ctx context.Context, req *connect.Request[karasu
 
 // ReviewTrials implements the service.
 func (s TrialService) ReviewTrials(ctx context.Context, req *connect.Request[karasuv1.ReviewTrialsRequest]) (*connect.Response[karasuv1.ReviewTrialsResponse], error) {
-	return forReaders(ctx, req, s.Director.ReviewTrials)
+	res, err := forReaders(ctx, req, s.Director.ReviewTrials)
+	if err != nil {
+		return nil, err
+	}
+	return reply(res.Msg, s.Main.addDoubts(ctx, res.Msg.GetState()))
 }
 
 // ClaimTrial implements the service.

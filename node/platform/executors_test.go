@@ -15,7 +15,7 @@ func TestPrintedPropertiesAskForTheRecommendedExecutors(t *testing.T) {
 	for range 300 {
 		shape, n := model.NewExecutorShape(1+random.IntN(16), (1+127*random.Float64()*random.Float64())*(1<<30)), 1+random.IntN(64)
 		first := &karasuv1.Prediction{Configuration: &karasuv1.Configuration{MachineType: shape.MachineType(), ScaleOut: uint32(n)}}
-		p, err := NewPlan(&karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{first}}, catalog.Builtin())
+		p, err := NewPlan(&karasuv1.RecommendResponse{Answer: &karasuv1.Answer{Prediction: first}}, catalog.Builtin())
 		if err != nil {
 			t.Fatal(err)
 		}

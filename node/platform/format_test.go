@@ -35,7 +35,7 @@ func TestFormats(t *testing.T) {
 		{"memory", "exec-4c-16g", 6, &model.Cluster{Manager: "standalone", ExecutorCores: 4},
 			[]*karasuv1.SizingSetting{{Key: KeyMemory, Value: "14g"}, {Key: KeyOverhead, Value: "2g"}}},
 	} {
-		r := &karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{{Configuration: &karasuv1.Configuration{MachineType: c.machineType, ScaleOut: c.nodes}}}}
+		r := &karasuv1.RecommendResponse{Answer: &karasuv1.Answer{Prediction: &karasuv1.Prediction{Configuration: &karasuv1.Configuration{MachineType: c.machineType, ScaleOut: c.nodes}}}}
 		if c.logged != nil {
 			r.Analysis = &karasuv1.JobAnalysis{DynamicAllocation: c.logged.DynamicAllocation, Advice: &karasuv1.SizingAdvice{
 				Proposed:     &karasuv1.ScalingPoint{MachineType: c.machineType, ScaleOut: c.nodes, Executors: c.nodes},
@@ -70,7 +70,7 @@ func TestFormats(t *testing.T) {
 func TestKeepingLeavesAnAutoscalersLimits(t *testing.T) {
 	peak := &karasuv1.Configuration{MachineType: "m5.2xlarge", ScaleOut: 8}
 	for _, action := range []string{"keep", "none", "add-memory"} {
-		r := &karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{{Configuration: peak}}, Analysis: &karasuv1.JobAnalysis{
+		r := &karasuv1.RecommendResponse{Answer: &karasuv1.Answer{Prediction: &karasuv1.Prediction{Configuration: peak}}, Analysis: &karasuv1.JobAnalysis{
 			MachineType: peak.GetMachineType(), ScaleOut: 8, DynamicAllocation: true, Advice: &karasuv1.SizingAdvice{
 				Action: action, Proposed: &karasuv1.ScalingPoint{MachineType: peak.GetMachineType(), ScaleOut: 8, Executors: 8},
 				SizeSettings: Allocation{Cluster: model.Cluster{DynamicAllocation: true}}.Resize(8),
@@ -92,7 +92,7 @@ func TestKeepingLeavesAnAutoscalersLimits(t *testing.T) {
 func firstSize(t *testing.T, infrastructure, machineType string) *Plan {
 	t.Helper()
 	first := &karasuv1.Prediction{Configuration: &karasuv1.Configuration{MachineType: machineType, ScaleOut: 4}}
-	p, err := NewPlan(&karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{first}}, catalog.Builtin())
+	p, err := NewPlan(&karasuv1.RecommendResponse{Answer: &karasuv1.Answer{Prediction: first}}, catalog.Builtin())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,12 +45,12 @@ type Plan struct {
 	keepsShape bool
 }
 
-// NewPlan takes the first configuration of a recommendation.
+// NewPlan takes the size that a recommendation's answer gives a script.
 func NewPlan(r *karasuv1.RecommendResponse, machines *catalog.Catalog) (*Plan, error) {
-	if len(r.GetPredictions()) == 0 {
+	c := report.SizeForScripts(r.GetAnswer())
+	if c == nil {
 		return nil, errors.New("there is no size to recommend")
 	}
-	c := r.GetPredictions()[0].GetConfiguration()
 	_, executors := model.ParseExecutorShape(c.GetMachineType())
 	p := &Plan{configuration: c, machines: machines, onNodes: !executors}
 	if to := r.GetAnalysis().GetAdvice().GetProposed(); to.GetMachineType() == c.GetMachineType() && to.GetScaleOut() == c.GetScaleOut() {
@@ -90,7 +90,7 @@ func ResizesJob(j *karasuv1.JobAnalysis) bool {
 func RequiredMachineType(format string, r *karasuv1.RecommendResponse) string {
 	present := cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetMachineType()
 	_, executors := model.ParseExecutorShape(present)
-	if format != "spark-conf" || executors || len(r.GetPredictions()) == 0 || r.GetPredictions()[0].GetConfiguration().GetMachineType() == present {
+	if size := report.SizeForScripts(r.GetAnswer()); format != "spark-conf" || executors || size == nil || size.GetMachineType() == present {
 		return ""
 	}
 	return present

@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,9 +41,9 @@ func IsOnDoubtedSize(j *karasuv1.JobAnalysis) bool {
 	return IsInDoubt(j) && (kept.GetMachineType() != j.GetMachineType() || kept.GetScaleOut() != j.GetScaleOut())
 }
 
-// Suggesting returns an answer with the ranking that its runs suggest, whether or not they are in doubt. It is for display only.
+// Suggesting returns an answer with the ranking that its runs suggest, even if that is set aside. It is for display only.
 func Suggesting(r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
-	if !r.GetInDoubt() {
+	if len(r.GetSuggested()) == 0 {
 		return r
 	}
 	shown := proto.CloneOf(r)
@@ -54,7 +53,7 @@ func Suggesting(r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
 
 // printInDoubt prints the size that a job keeps, and then its measurements.
 func printInDoubt(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, measured []*karasuv1.Prediction) {
-	fmt.Fprintln(w, InDoubtHeadline(cmp.Or(r.GetPredictions()...).GetConfiguration(), cmp.Or(r.GetSuggested()...).GetConfiguration()))
+	fmt.Fprintln(w, InDoubtHeadline(SizeForScripts(r.GetAnswer()), r.GetAnswer().GetSuggested()))
 	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
 	fmt.Fprintln(w)
 	switch shown := Suggesting(r); {

@@ -31,7 +31,7 @@ func DescribeProduction(p *karasuv1.ProductionSize) string {
 
 // IsOnlyMeasured reports whether an answer is about a Slurm job that keeps the request in its script, for lack of a search.
 func IsOnlyMeasured(r *karasuv1.RecommendResponse) bool {
-	return rationale.Origin(r.GetProduction().GetOrigin()) == rationale.AsWritten
+	return r.GetAnswer().GetReason() == karasuv1.AnswerReason_ANSWER_REASON_ONLY_MEASURED
 }
 
 // printMeasured prints an answer for which [IsOnlyMeasured] is true.
@@ -44,7 +44,7 @@ func printMeasured(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasu
 	fmt.Fprintf(w, "Next: measure other sizes with karasu search run --job %s --efficiency 70%% -- sbatch SCRIPT\n", Clean(terminal.ShellWord(settings.GetWorkload().GetJob())))
 }
 
-// fallbackHeadline replaces the headline of an answer after a lost run, or beside an uncompared baseline. It is "" otherwise.
+// fallbackHeadline replaces the headline of an analysis after a lost run, or beside an uncompared baseline. It is "" otherwise.
 func fallbackHeadline(p *karasuv1.ProductionSize) string {
 	if !rationale.ReplacesAnswer(p) {
 		return ""

@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -83,8 +82,8 @@ func PeersEfficiency(s *karasuv1.Scaling, p *karasuv1.ScalingSize) float64 {
 // studyHeadline is the first sentence of a recommendation whose goal is a parallel efficiency.
 func studyHeadline(r *karasuv1.RecommendResponse) string {
 	s := r.GetScaling()
-	if r.GetNeverCompleted() {
-		return "No size is recommended, because no run of the job has completed. Read its logs before you pay for another size."
+	if !IsAsRanked(r.GetAnswer()) {
+		return rulingHeadline(r)
 	}
 	if r.GetNoEvidence() {
 		return fmt.Sprintf("No evidence yet of how this job scales. For a typical program, %s is the largest size with %s.", ChosenSize(s), goalOfStudy(s))
@@ -130,7 +129,7 @@ func StudyAdvice(s *karasuv1.Scaling) string {
 
 func printStudy(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 	s := r.GetScaling()
-	fmt.Fprintln(w, Clean(cmp.Or(fallbackHeadline(r.GetProduction()), studyHeadline(r))))
+	fmt.Fprintln(w, Clean(studyHeadline(r)))
 	printRemarks(w, slices.Concat(caveatsOf(r), r.GetNotes()))
 	fmt.Fprintln(w)
 	PrintScaling(w, s, s.GetPoints())

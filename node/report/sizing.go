@@ -93,8 +93,7 @@ func AdviceLabel(j *karasuv1.JobAnalysis) string {
 // AdviceHeadline states a job's advice in one sentence.
 func AdviceHeadline(j *karasuv1.JobAnalysis) string {
 	if IsInDoubt(j) {
-		suggested := j.GetSuggested()
-		return InDoubtHeadline(ProductionConfiguration(j.GetProduction()), &karasuv1.Configuration{MachineType: suggested.GetMachineType(), ScaleOut: suggested.GetScaleOut()})
+		return InDoubtHeadline(ProductionConfiguration(j.GetProduction()), SizeOfPoint(j.GetSuggested()))
 	}
 	hasMoved := j.GetProduction().GetScaleOut() == j.GetScaleOut()
 	if text := fallbackHeadline(j.GetProduction()); text != "" && !hasMoved && !ProposesChange(j) {

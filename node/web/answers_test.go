@@ -82,7 +82,7 @@ func TestAJobsPageShowsTheAnswersOfAnalyzeAndRecommend(t *testing.T) {
 	for _, listed := range call(t, analyze.AnalyzeFleet, &karasuv1.AnalyzeFleetRequest{}).GetJobs() {
 		name := listed.GetJob()
 		j := call(t, analyze.AnalyzeJob, &karasuv1.AnalyzeJobRequest{Job: name}).GetJob()
-		first := call(t, d.api.Recommend, &karasuv1.RecommendRequest{Settings: &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: name}}}).GetPredictions()[0]
+		first := call(t, d.api.Recommend, &karasuv1.RecommendRequest{Settings: &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: name}}}).GetAnswer().GetPrediction()
 		shows := func(from, to, machineType string, n uint32, figures proto.Message) {
 			size := fmt.Sprint(n, " × ", machineType)
 			if shape, isShape := model.ParseExecutorShape(machineType); isShape {

@@ -28,7 +28,7 @@ func (s *site) analyzeWhatIf(ctx context.Context, job string, f *form) (*karasuv
 	return usual, res.GetJob(), err
 }
 
-// recommendation is the first size of karasu recommend. Unlike an analysis, that compares machine types which the job
+// recommendation is the answer of karasu recommend. Unlike an analysis, that compares machine types which the job
 // has not used, and does not limit the slowdown.
 type recommendation struct {
 	*karasuv1.Prediction
@@ -47,7 +47,7 @@ func (r *recommendation) Chance() string {
 	return report.Chance(r.GetProbabilityOfMeetingTarget())
 }
 
-// recommend asks karasu recommend the question that an analysis has answered. It returns nil if that names no size.
+// recommend asks karasu recommend the question that an analysis has answered. It returns nil if that advises no size.
 func (s *site) recommend(ctx context.Context, asked *karasuv1.AnalyzeJobRequest, j *karasuv1.JobAnalysis) (*recommendation, error) {
 	settings := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: j.GetJob(), InputBytes: asked.GetInputBytes()}, TargetSeconds: asked.GetDeadlineSeconds()}
 	res, err := call(ctx, s.main.Recommend, &karasuv1.RecommendRequest{Settings: settings})
@@ -55,12 +55,14 @@ func (s *site) recommend(ctx context.Context, asked *karasuv1.AnalyzeJobRequest,
 	case connect.CodeInvalidArgument, connect.CodeFailedPrecondition, connect.CodeNotFound:
 		return nil, nil // a job of unknown size, for example, has no candidates
 	}
+	answer := res.GetAnswer()
 	isGuess := res.GetNoEvidence() || res.GetNeverCompleted() || !res.GetLevelKnown()
-	keepsItsSize := res.GetInDoubt() || report.IsInDoubt(j) || report.IsOnlyMeasured(res)
-	if err != nil || isGuess || keepsItsSize || len(res.GetPredictions()) == 0 {
+	// Such a job only keeps its size, and the page says why.
+	hasNoAdvice := res.GetAnalysis().GetAdvice().GetAction() == report.ActionNone || report.IsInDoubt(j) || report.IsOnlyMeasured(res)
+	if err != nil || isGuess || hasNoAdvice || answer.GetPrediction().GetRuntimeSeconds() == 0 {
 		return nil, err
 	}
-	first, advised := res.GetPredictions()[0], j.GetAdvice().GetProposed()
+	first, advised := answer.GetPrediction(), j.GetAdvice().GetProposed()
 	isFirst := func(c *karasuv1.Configuration) bool { return sameSize(c, first.GetConfiguration()) }
 	out := &recommendation{Prediction: first, IsOther: !sameSize(first.GetConfiguration(), advised), IsTried: slices.ContainsFunc(res.GetTried(), isFirst)}
 	const clearlySlower = 1.1

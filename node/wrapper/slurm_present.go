@@ -3,15 +3,10 @@ package wrapper
 import (
 	"context"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
-	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -85,43 +80,6 @@ func (s Searched) InCatalog(machines *catalog.Catalog, infrastructure string) Se
 	return s
 }
 
-// After returns a job's search with its runs under karasu run. The status may be nil.
-func (s Searched) After(status *karasuv1.TuningStatus) Searched {
-	s.tuning = status
-	return s
-}
-
-// Present returns the daemon's decision, which may be nil, with the size that a study's job gets under its present script.
-func (s Searched) Present(decided *karasuv1.ProductionSize) *karasuv1.ProductionSize {
-	if own := s.departure(report.ProductionConfiguration(decided)); own != nil {
-		return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: rationale.Own, Objection: rationale.Departed}.Message()
-	}
-	t := s.sizing.timingOn(decided.GetMachineType())
-	followsResult := s.tuning == nil || s.tuning.GetFollowsStudy()
-	if isResized, isKnown := s.isResized(report.ProductionConfiguration(decided)); isKnown && followsResult {
-		own := &karasuv1.Configuration{MachineType: decided.GetMachineType(), ScaleOut: uint32(max(s.present.Size, 1))}
-		switch objection := rationale.ObjectionIn(decided); {
-		case isResized && (objection == rationale.None || objection == rationale.Resized):
-			return handover.Decision{Baseline: handover.Baseline{Size: own}, Origin: rationale.Own, Objection: rationale.Resized}.Message()
-		case objection == rationale.Resized:
-			decided = &karasuv1.ProductionSize{MachineType: decided.GetMachineType()}
-		}
-	}
-	if t == nil || decided.GetOverrides() || !followsResult {
-		return decided
-	}
-	size := s.resourcesOn(decided.GetMachineType()).Size(t.Result)
-	if size == int(decided.GetScaleOut()) {
-		return decided
-	}
-	present := proto.CloneOf(decided)
-	present.ScaleOut, present.Origin = uint32(size), string(rationale.Nearest)
-	if size == t.Result {
-		present.Origin = string(rationale.Result)
-	}
-	return present
-}
-
 // EditedWarning is for a size from a search that has not seen the job's present script.
 const EditedWarning = "warning: the script has changed since its search, so the size that it found may no longer suit it; to measure it again, repeat karasu search run"
 
@@ -130,34 +88,40 @@ func (s Searched) IsEdited() bool {
 	return s.present != nil && s.sizing.Timing != nil && s.sizing.Timing.hasNotSeen(s.present.Script)
 }
 
-// SizeAfterEdit returns the size in the present script if that [Searched.IsEdited], and karasu run has not put it on
-// probation yet. It is nil otherwise, and if the script has no size on the machine type of an answer.
-func (s Searched) SizeAfterEdit(answer *karasuv1.Configuration) *karasuv1.Configuration {
-	ranIt := func(run *karasuv1.TunedRun) bool { return run.GetScriptDigest() == s.presentDigest }
-	if !s.IsEdited() || slices.ContainsFunc(s.tuning.GetHistory(), ranIt) {
+// Script returns what the daemon must know of the job's script to decide its size, or nil if it has no search on Slurm.
+// That has sizes and a digest, and none of the script's text.
+func (s Searched) Script() *karasuv1.PresentScript {
+	if s.sizing == nil {
 		return nil
 	}
-	return s.sizeOfScript(answer)
-}
-
-// departure returns the size in the present script, if that no longer asks for the machine type or the ranks of an answer. It is nil otherwise.
-func (s Searched) departure(answer *karasuv1.Configuration) *karasuv1.Configuration {
-	if s.sizing == nil || !s.sizing.departed {
-		return nil
+	// Slurm gives 1 to a script that states no size.
+	own := &karasuv1.Configuration{MachineType: s.sizing.MachineType, ScaleOut: uint32(max(s.sizing.Layout.Own, 1))}
+	script := &karasuv1.PresentScript{ComparesMachineTypes: s.sizing.comparesGPUs()}
+	if own.GetMachineType() == "" {
+		return script
 	}
-	if isOfPresentScript := answer.GetMachineType() == s.sizing.MachineType && !s.sizing.hasOtherRanks; isOfPresentScript {
-		return nil
+	if !s.sizing.HasPlaceholder {
+		script.Size = own
 	}
-	return &karasuv1.Configuration{MachineType: s.sizing.MachineType, ScaleOut: uint32(max(s.sizing.Layout.Own, 1))}
-}
-
-// isResized applies [handover.IsResized] to the present script. That is unknown unless the script has been read.
-func (s Searched) isResized(answer *karasuv1.Configuration) (isResized, isKnown bool) {
-	t := s.sizing.timingOn(answer.GetMachineType())
-	if t == nil || s.present == nil {
-		return false, false
+	if s.sizing.departed {
+		script.DepartedSize, script.HasOtherRanks = own, s.sizing.hasOtherRanks
 	}
-	return handover.IsResized(t.Searched.Size, s.present.Size, t.Result), true
+	if s.IsEdited() {
+		script.EditedDigest = s.presentDigest
+	}
+	t := s.sizing.Timing
+	if t == nil {
+		return script
+	}
+	r := s.resourcesOn(own.GetMachineType())
+	script.MachineType, script.IsSingleProcess = own.GetMachineType(), r.IsSingleProcess
+	if !r.IsSingleProcess {
+		script.Replacements = r.Replacements()
+	}
+	if s.present != nil {
+		script.IsResized = new(handover.IsResized(t.Searched.Size, s.present.Size, t.Result))
+	}
+	return script
 }
 
 // HasOtherBill reports whether an edit of the script's memory has changed how the bills of its sizes compare.

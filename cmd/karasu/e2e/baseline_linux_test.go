@@ -31,7 +31,7 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 			} else {
 				user.types(search, "", 0, "Result: 1xnew", "keep the job's baseline, 1xold", "no trial starts after $50.00")
 			}
-			if out := user.types("recommend --job etl", "", 0, "Use 1xold, because"); strings.Contains(out, "result comes first") {
+			if out := user.types("recommend --job etl", "", 0, "Keep 1xold, because"); strings.Contains(out, "result comes first") {
 				t.Errorf("the baseline comes first, but the answer says otherwise:\n%s", out)
 			}
 			user.types("recommend --job etl --format env", "", 0, "KARASU_MACHINE_TYPE=old")

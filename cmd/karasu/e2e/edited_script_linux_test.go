@@ -69,7 +69,7 @@ func TestAScriptWithANewSizeKeepsItUntilItIsSearched(t *testing.T) {
 				}
 			}
 			w.editScript("--ntasks=8", "--ntasks=6")
-			w.types("recommend --job md", "", 0, "use 6x", "has changed since its last karasu search run")
+			w.types("recommend --job md", "", 0, "Keep 6x", "has changed since its last karasu search run")
 			gets(6, "an edit")
 			w.editScript("--ntasks=6", "--ntasks=8")
 			gets(4, "its reversal")
@@ -94,7 +94,7 @@ func TestEveryCommandFollowsAScriptThatAsksForOtherResources(t *testing.T) {
 			w.types(studyOfRanks, "", 0, "Result: 4x")
 			w.editScript("--ntasks=8", c.request)
 			for range 2 { // before and after its first run
-				w.types("recommend --job md", "", 0, "use "+c.size, warning)
+				w.types("recommend --job md", "", 0, "Keep "+c.size, warning)
 				w.types(optionsOfMD, "", 0, "--ntasks=8", c.option, warning, "--restart")
 				w.types(productionOfMD, "", 0, "md on "+c.size, warning, "--restart")
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
 	"github.com/karasu-project/karasu/optimizer/sizing/finding"
+	"github.com/karasu-project/karasu/optimizer/sizing/followup"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
 	"github.com/karasu-project/karasu/optimizer/sizing/memory"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
@@ -39,6 +40,13 @@ func Analysis(j *sizing.Assessment, a policy.Advice, stored []model.Run) *karasu
 		out.Changes = append(out.Changes, &karasuv1.RuntimeChange{Start: Timestamp(c.Start), Factor: c.Factor, Text: c.String()})
 	}
 	for _, c := range j.FollowUp().Changes {
+		if a.Reason.Kind == finding.InDoubt { // no saving is stated
+			if c.Verdict == followup.Cheaper {
+				continue
+			}
+			c = new(*c)
+			c.SavedUSD = nil
+		}
 		out.FollowUps = append(out.FollowUps, followUp(c))
 	}
 	if v := j.Busiest(); v != nil {

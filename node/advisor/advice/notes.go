@@ -45,6 +45,3 @@ func UnknownFramework(name string) string {
 func AsClause(sentence string) string {
 	return strings.ToLower(sentence[:1]) + strings.TrimSuffix(sentence[1:], ".")
 }
-
-// ResultComesFirst ends the basis of an answer whose first size is the result of the job's search.
-const ResultComesFirst = ". The search's result comes first"

@@ -8,15 +8,11 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// doubtsFor returns the doubts about the runs that an answer is based on. A search that is measuring its job again is
+// DoubtsOfSearch returns the doubts about the runs that a search is based on. One that is measuring its job again is
 // based only on its new trials, which count nowhere else yet.
-func (s *Service) doubtsFor(ctx context.Context, job string, response any) ([]*karasuv1.Doubt, error) {
-	var state *karasuv1.SearchState
-	if answer, isSearch := response.(interface{ GetState() *karasuv1.SearchState }); isSearch {
-		state = answer.GetState()
-	}
+func (s *Service) DoubtsOfSearch(ctx context.Context, state *karasuv1.SearchState) ([]*karasuv1.Doubt, error) {
 	if check := state.GetCheck(); check.GetKnownChange() == "" || check.GetOutcome() != "pending" {
-		return s.Doubts(ctx, job)
+		return s.Doubts(ctx, state.GetSettings().GetWorkload().GetJob())
 	}
 	var trials []model.Run
 	for _, step := range state.GetSteps() {

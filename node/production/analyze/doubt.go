@@ -2,42 +2,35 @@ package analyze
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
-	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing"
-	"github.com/karasu-project/karasu/optimizer/sizing/finding"
-	"github.com/karasu-project/karasu/optimizer/sizing/followup"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// keptSizes has the jobs in doubt, each with its size in production or nil.
-type keptSizes map[string]*karasuv1.ProductionSize
+// doubtedJobs has the standing of each job with a doubt that may decide.
+type doubtedJobs map[string]handover.Standing
 
-// standing is what the doubts say about one job.
-type standing struct {
-	isInDoubt bool
-	// kept is zero if the job has no size in production.
-	kept model.Configuration
+// key changes with everything in a job's standing that its runs and its tuning do not show.
+func (d doubtedJobs) key(job string) string {
+	s, isDoubted := d[job]
+	if !isDoubted {
+		return ""
+	}
+	return fmt.Sprint(s.Doubts, s.Kept.Size, s.Usual, s.Script.GetSize())
 }
 
-func (k keptSizes) of(job string) standing {
-	size, isInDoubt := k[job]
-	return standing{isInDoubt, model.Configuration{MachineType: size.GetMachineType(), ScaleOut: int(size.GetScaleOut())}}
-}
-
-func (s *Service) keptSizes(ctx context.Context, job string) (keptSizes, error) {
-	if s.KeptSizes == nil {
+func (s *Service) doubtedJobs(ctx context.Context, job string) (doubtedJobs, error) {
+	if s.Production == nil {
 		return nil, nil
 	}
-	return s.KeptSizes(ctx, job)
+	return s.Production.DoubtedJobs(ctx, job)
 }
 
 // restsOnFailures reports whether advice follows from failed runs, which no doubt concerns.
@@ -45,20 +38,17 @@ func restsOnFailures(j *sizing.Assessment, a policy.Advice) bool {
 	return j.Runs() == 0 || a.Action == policy.AddMemory || j.WhyTooSmall(j.Current()) != "" || j.WhyFailing() != ""
 }
 
-// judgeLogs returns the doubts about a job that is not stored, and what they decide.
-func (s *Service) judgeLogs(ctx context.Context, j *sizing.Assessment, advised model.Configuration) ([]*karasuv1.Doubt, standing) {
+// standingOfLogs returns that of a job which is not stored.
+func (s *Service) standingOfLogs(ctx context.Context, j *sizing.Assessment) (standing handover.Standing) {
 	counted := slices.DeleteFunc(slices.Clone(j.History.Runs), func(r *history.Run) bool { return r.Verdict != "" })
 	if len(counted) == 0 {
-		return nil, standing{}
+		return standing
 	}
-	doubts := s.doubtsOfLogs(ctx, counted)
-	move := rationale.Move{Named: wire.FromConfiguration(advised)}
-	size, isKnown := jobs.SizeInProduction(history.Plain(counted))
-	if !isKnown {
-		return doubts, standing{isInDoubt: rationale.InDoubt(doubts, move)}
+	standing.Doubts = s.doubtsOfLogs(ctx, counted)
+	if size, isKnown := jobs.SizeInProduction(history.Plain(counted)); isKnown {
+		standing.Usual = wire.FromConfiguration(size)
 	}
-	move.Own = wire.FromConfiguration(size)
-	return doubts, standing{rationale.InDoubt(doubts, move), size}
+	return standing
 }
 
 // onKeptSize assesses a job that has only trials again, with the size that it keeps in place of its search's best one.
@@ -73,24 +63,4 @@ func onKeptSize(j *sizing.Assessment, request sizing.Request, kept model.Configu
 		request.History.Runs[i] = &marked
 	}
 	return sizing.Assess(request)
-}
-
-// withhold analyzes a job in doubt. It keeps its size, and no saving is stated.
-func withhold(j *sizing.Assessment, suggested *karasuv1.ScalingPoint, runs []model.Run, kept model.Configuration) *analysis {
-	held := policy.Choice(j.Current())
-	if j.Tried(kept) > 0 {
-		held = policy.Choice(kept)
-	}
-	held.Action, held.Reason = policy.None, finding.New(finding.InDoubt)
-	for _, c := range j.FollowUp().Changes {
-		c.SavedUSD = nil
-	}
-	a := &analysis{JobAnalysis: advice.Analysis(j, held, runs), job: j, advice: held}
-	a.Advice.SavingUsd, a.Advice.MonthlySavingUsd, a.Advice.Backtest = 0, nil, nil
-	a.FollowUps = slices.DeleteFunc(a.GetFollowUps(), func(f *karasuv1.FollowUp) bool { return f.GetVerdict() == string(followup.Cheaper) })
-	a.Suggested = suggested
-	if kept != (model.Configuration{}) {
-		a.Production = handover.Decision{Baseline: handover.Baseline{Size: wire.FromConfiguration(kept)}, Origin: rationale.Kept, Objection: rationale.Doubtful}.Message()
-	}
-	return a
 }

@@ -10,8 +10,10 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/advice"
 	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/node/platform"
+	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/facts"
@@ -20,6 +22,7 @@ import (
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // source provides runs: from the private store or from logs.
@@ -65,7 +68,7 @@ type analysis struct {
 }
 
 // analyze returns nil if the job has neither stored nor reported runs.
-func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJobRequest, others *related, kept keptSizes) (*analysis, error) {
+func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJobRequest, others *related, doubted doubtedJobs) (*analysis, error) {
 	runs, err := s.source.runs(ctx, name)
 	if err != nil {
 		return nil, err
@@ -78,7 +81,7 @@ func (s *Service) analyze(ctx context.Context, name string, r *karasuv1.AnalyzeJ
 	var a *analysis
 	switch {
 	case len(runs) > 0:
-		if a, err = s.assess(ctx, runs, r, others, kept.of(name)); err != nil {
+		if a, err = s.assess(ctx, runs, r, others, doubted[name]); err != nil {
 			return nil, err
 		}
 	case len(reported) > 0:
@@ -124,7 +127,7 @@ func (s *Service) currentHistory(ctx context.Context, runs []model.Run) (_ model
 }
 
 // assess asks the engine about at least one stored run.
-func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related, doubts standing) (*analysis, error) {
+func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.AnalyzeJobRequest, others *related, standing handover.Standing) (*analysis, error) {
 	w, h, err := s.currentHistory(ctx, runs)
 	if err != nil {
 		return nil, err
@@ -157,14 +160,17 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	j := sizing.Assess(request)
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
-	var ofLogs []*karasuv1.Doubt
 	if s.doubtsOfLogs != nil {
-		ofLogs, doubts = s.judgeLogs(ctx, j, a.advice.Size)
+		standing = s.standingOfLogs(ctx, j)
 	}
-	if doubts.isInDoubt && !restsOnFailures(j, a.advice) {
-		a = withhold(onKeptSize(j, request, doubts.kept), advice.Point(j, a.advice.Size), runs, doubts.kept)
-		if a.Doubts = ofLogs; len(ofLogs) > 0 {
-			a.Advice.Reason.Text = report.DescribeDoubtsOfLogs(ofLogs)
+	ruling := standing.Rule(rationale.Proposal{
+		Size: wire.FromConfiguration(a.advice.Size), Goal: rationale.GoalOf(wanted.ObjectiveNames(), wanted.MinEfficiency), FollowsFailures: restsOnFailures(j, a.advice),
+	})
+	if ruling.IsInDoubt() {
+		a.job = onKeptSize(j, request, jobs.Configuration(ruling.Size))
+		a.JobAnalysis, a.advice = advice.InDoubt(a.job, advice.Point(j, a.advice.Size), runs, ruling.Production)
+		if s.doubtsOfLogs != nil {
+			a.Doubts, a.Advice.Reason.Text = standing.Doubts, report.DescribeDoubtsOfLogs(standing.Doubts)
 		}
 	} else {
 		a.JobAnalysis = advice.Analysis(j, a.advice, runs)
@@ -176,7 +182,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil
 	}
 	a.Goal = advice.Goal(wanted.In(j.UnitOn(j.Current())))
-	if !report.IsInDoubt(a.JobAnalysis) {
+	if !ruling.IsInDoubt() {
 		a.Advice.Peers = advice.PeersInAdvice(j, a.advice)
 	}
 	a.CostBasis = s.prices.get(priceKey{w.Infrastructure, a.GetMachineType(), j.Billing(), w.Framework}).basis

@@ -16,6 +16,7 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/scaling"
 	"github.com/karasu-project/karasu/node/advisor"
+	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -39,6 +40,16 @@ type Peers interface {
 	PeerScaling(ctx context.Context, w model.Workload, on []model.Configuration) ([]scaling.Estimate, map[string]float64, error)
 }
 
+// Production is what the service asks about jobs beside their runs. Package tuning implements it.
+type Production interface {
+	// DoubtedJobs returns the standing of each job with a doubt that may decide. An empty name stands for all jobs.
+	DoubtedJobs(ctx context.Context, job string) (map[string]handover.Standing, error)
+	// AddSearch adds what a job's search says to its analysis, which must not be shared.
+	AddSearch(ctx context.Context, j *karasuv1.JobAnalysis) error
+	// MarkOutdatedResults replaces the analyses whose search may be out of date by copies with a warning.
+	MarkOutdatedResults(ctx context.Context, list []*karasuv1.JobAnalysis)
+}
+
 // Service analyzes jobs. It is safe for concurrent use. The messages that it returns share
 // memory with its cache and must not be modified.
 type Service struct {
@@ -47,8 +58,9 @@ type Service struct {
 	// replaced before the first request.
 	Savings  func(job string) *karasuv1.RealisedSavings
 	Deadline func(job string) float64
-	// KeptSizes, unless nil, returns the jobs in doubt, each with its size in production or nil. An empty name stands for all jobs.
-	KeptSizes func(ctx context.Context, job string) (map[string]*karasuv1.ProductionSize, error)
+	// Production and Doubts may be nil. Doubts returns those that keep a job's runs from being published.
+	Production Production
+	Doubts     func(ctx context.Context, jobs ...string) ([]*karasuv1.Doubt, error)
 
 	// doubtsOfLogs is [LogOptions.Doubts].
 	doubtsOfLogs func(context.Context, []*history.Run) []*karasuv1.Doubt
@@ -68,7 +80,7 @@ type cacheKey struct {
 	deadline        float64
 	killed, jobless int
 	tuning          *karasuv1.StoredTuning
-	doubts          standing
+	doubts          string
 }
 
 // cached is a job's analysis and the revisions that it was computed from.
@@ -133,11 +145,11 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 	if err != nil {
 		return nil, err
 	}
-	kept, err := s.keptSizes(ctx, name)
+	doubted, err := s.doubtedJobs(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.analyze(ctx, name, r, s.related(unfinished), kept)
+	a, err := s.analyze(ctx, name, r, s.related(unfinished), doubted)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +158,16 @@ func (s *Service) Job(ctx context.Context, r *karasuv1.AnalyzeJobRequest) (*kara
 	}
 	if err := s.addDetails(ctx, a); err != nil {
 		return nil, err
+	}
+	if s.Doubts != nil {
+		if a.Doubts, err = s.Doubts(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	if s.Production != nil {
+		if err := s.Production.AddSearch(ctx, a.JobAnalysis); err != nil {
+			return nil, err
+		}
 	}
 	all, err := s.source.jobs(ctx)
 	if err != nil {
@@ -248,13 +270,16 @@ func (s *Service) Fleet(ctx context.Context, r *karasuv1.AnalyzeFleetRequest) (*
 	}
 	out := s.page(list, r, by)
 	out.Pending, out.Totals.Spend = uint32(pending), spend
+	if s.Production != nil {
+		s.Production.MarkOutdatedResults(ctx, out.GetJobs())
+	}
 	return out, nil
 }
 
 // refresh brings the cache up to date on all cores. After wait, if that is not 0, it starts
 // no further job and counts them as pending; it always starts one.
 func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *related, wait time.Duration) (pending int, err error) {
-	kept, err := s.keptSizes(ctx, "")
+	doubted, err := s.doubtedJobs(ctx, "")
 	if err != nil {
 		return 0, err
 	}
@@ -271,7 +296,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 		s.cache[j.Name] = c
 		key := cacheKey{
 			runs: j.Revision, prices: priced, deadline: s.Deadline(j.Name), tuning: s.source.Summary(j.Name),
-			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]), doubts: kept.of(j.Name),
+			killed: len(others.killed[j.Name]), jobless: len(others.jobless[j.Name]), doubts: doubted.key(j.Name),
 		}
 		switch {
 		case c.analysis != nil && c.key == key && c.peers == others.revision(ctx, c.analysis) && others.isCurrent(ctx, c.general):
@@ -283,7 +308,7 @@ func (s *Service) refresh(ctx context.Context, jobs []private.Job, others *relat
 			continue
 		}
 		group.Go(func() error {
-			a, err := s.analyze(ctx, j.Name, nil, others, kept)
+			a, err := s.analyze(ctx, j.Name, nil, others, doubted)
 			if err != nil {
 				return err
 			}

@@ -1,5 +1,5 @@
 // Package handover decides which size a job has in production, whether it is submitted by karasu run or with the settings of
-// karasu recommend. [Decide] has the rules. For a Slurm script, [Request] says which sizes fit its time limit and its bill, and
+// karasu recommend. [Decide] has the rules, and [Standing.Rule] applies them to an answer. For a Slurm script, [Request] says which sizes fit its time limit and its bill, and
 // what time and memory they get. The package does no input or output.
 package handover
 
@@ -184,6 +184,11 @@ func (f Facts) fromResult() (Baseline, rationale.Origin) {
 	return Baseline{Size: size, FromSearch: true}, rationale.Result
 }
 
+// overrides reports whether an objection has kept the job from its search's result.
+func (d Decision) overrides() bool {
+	return d.Size != nil && d.Objection != rationale.None && !d.Origin.FollowsSearch()
+}
+
 // Message returns the decision as the API states it, or nil if it has no size.
 func (d Decision) Message() *karasuv1.ProductionSize {
 	if d.Size == nil {
@@ -192,6 +197,6 @@ func (d Decision) Message() *karasuv1.ProductionSize {
 	return &karasuv1.ProductionSize{
 		MachineType: d.Size.GetMachineType(), ScaleOut: d.Size.GetScaleOut(), Origin: string(d.Origin),
 		Objection: d.Objection.Clause(), ObjectionKind: string(d.Objection),
-		Overrides: d.Objection != rationale.None && !d.Origin.FollowsSearch(), AfterLostRun: d.Objection == rationale.Lost,
+		Overrides: d.overrides(), AfterLostRun: d.Objection == rationale.Lost,
 	}
 }

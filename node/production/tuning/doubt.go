@@ -56,8 +56,8 @@ func (l *ledger) followDoubts(ctx context.Context, wasInDoubt bool) error {
 	return stored.update(ctx)
 }
 
-// reconsider updates the tuned ones of some jobs, after their owner has decided on their doubts.
-func (s *Service) reconsider(ctx context.Context, names ...string) error {
+// Reconsider updates the tuned ones of some jobs, after their owner has decided on their doubts.
+func (s *Service) Reconsider(ctx context.Context, names ...string) error {
 	update := func(job string) error {
 		unlock, err := s.locks.Lock(ctx, job)
 		if err != nil {

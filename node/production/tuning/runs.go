@@ -105,6 +105,7 @@ func (s *Service) BeginRun(ctx context.Context, req *connect.Request[karasuv1.Be
 		if l.keepsObserving(r) {
 			out.Configuration, out.Baseline, out.LastGood, out.BaselineFromSearch = nil, nil, nil, false
 		}
+		s.markOutdatedBaseline(ctx, w.Job, out)
 		return connect.NewResponse(out)
 	}
 	if e := l.find(r.GetRunId()); e != nil {
@@ -254,7 +255,8 @@ func (s *Service) FinishRun(ctx context.Context, req *connect.Request[karasuv1.F
 		status = proto.CloneOf(status)
 		status.Baseline, status.LastGood, status.Pin = nil, nil, nil
 	}
-	return connect.NewResponse(&karasuv1.FinishRunResponse{Tuning: status, Duplicate: duplicate, Run: e}), nil
+	better, _ := s.betterSize(ctx, job, e) // the run is stored, so an error must not make its client report it again
+	return connect.NewResponse(&karasuv1.FinishRunResponse{Tuning: status, Duplicate: duplicate, Run: e, BetterSize: better}), nil
 }
 
 // importLogs stores a report's logs and returns the IDs of their runs.

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
+	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -36,10 +36,6 @@ func checkUnavailable(names []string) error {
 	return nil
 }
 
-func hasTypeAmong(size *karasuv1.Configuration, names []string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, size.GetMachineType()) })
-}
-
 // recordShortage follows the recording of a report. It removes the entry of a run that did not get its machines, unless
 // tuning must remember not to ask for that size again.
 func (l *ledger) recordShortage(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) {
@@ -56,7 +52,7 @@ func (l *ledger) recordShortage(e *karasuv1.TunedRun, r *karasuv1.FinishRunReque
 	isSecondChoice := e.GetState() == jobs.SecondChoice
 	mayBeQuota := e.GetNotStarted() && !e.GetOnBaseline() && !isSecondChoice
 	isRefusedType := r.GetShortage() == karasuv1.Shortage_SHORTAGE_REFUSED && !mayBeQuota && size != nil
-	if isRefusedType && !hasTypeAmong(size, state.GetRefusedMachineTypes()) {
+	if isRefusedType && !handover.HasTypeAmong(size, state.GetRefusedMachineTypes()) {
 		state.RefusedMachineTypes = append(state.RefusedMachineTypes, size.GetMachineType())
 	}
 	if e.GetState() == stateTrial {
@@ -77,7 +73,7 @@ func (l *ledger) avoidShortage(ctx context.Context, r *karasuv1.BeginRunRequest,
 	wanted := answer.GetConfiguration()
 	isStated := !l.state.GetBaselineFromSearch() && proto.Equal(wanted, l.status.GetBaseline())
 	isUsers := isStated || proto.Equal(wanted, l.status.GetPin()) || r.GetObserveOnly()
-	if isUsers || !hasTypeAmong(wanted, r.GetUnavailableMachineTypes()) {
+	if isUsers || !handover.HasTypeAmong(wanted, r.GetUnavailableMachineTypes()) {
 		return nil
 	}
 	size, origin, err := l.secondChoice(ctx, r, r.GetUnavailableMachineTypes())
@@ -97,12 +93,12 @@ func (l *ledger) secondChoice(ctx context.Context, r *karasuv1.BeginRunRequest, 
 	if err != nil {
 		return nil, "", err
 	}
-	timely = slices.DeleteFunc(timely, func(size *karasuv1.Configuration) bool { return hasTypeAmong(size, unavailable) })
+	timely = slices.DeleteFunc(timely, func(size *karasuv1.Configuration) bool { return handover.HasTypeAmong(size, unavailable) })
 	if size := l.bestOf(ctx, timely, r.GetInputBytes()); size != nil {
 		return size, "the best other size that has met the job's goal", nil
 	}
 	own, _ := l.spelled(cmp.Or(l.state.GetSettings().GetBaseline(), l.terms.GetBaseline())) // one that the catalog lacks has no name
-	if own.GetMachineType() == "" || hasTypeAmong(own, unavailable) {
+	if own.GetMachineType() == "" || handover.HasTypeAmong(own, unavailable) {
 		return nil, "", nil
 	}
 	return own, "the job's own size", nil
@@ -133,7 +129,7 @@ func (l *ledger) bestOf(ctx context.Context, timely []*karasuv1.Configuration, i
 // isWithinBounds reports whether the user's bounds on tuning allow a size.
 func (l *ledger) isWithinBounds(size *karasuv1.Configuration) bool {
 	b, nodes := l.status.GetBounds(), size.GetScaleOut()
-	allowsType := len(b.GetMachineTypes()) == 0 || hasTypeAmong(size, b.GetMachineTypes())
+	allowsType := len(b.GetMachineTypes()) == 0 || handover.HasTypeAmong(size, b.GetMachineTypes())
 	return allowsType && nodes >= b.GetMinNodes() && nodes <= cmp.Or(b.GetMaxNodes(), nodes)
 }
 
@@ -178,48 +174,10 @@ func (l *ledger) timelySizes(ctx context.Context, r *karasuv1.BeginRunRequest) (
 	for _, c := range sizes {
 		size := wire.FromConfiguration(c)
 		_, unknown := l.advisor.Catalog.Lookup(w.Infrastructure, c.MachineType)
-		isApplicable := unknown == nil && (r.GetVaryMachineType() || hasTypeAmong(size, searchedTypes))
+		isApplicable := unknown == nil && (r.GetVaryMachineType() || handover.HasTypeAmong(size, searchedTypes))
 		if isApplicable && l.isWithinBounds(size) && (target == 0 || stats.Median(seconds[c]) <= target) {
 			timely = append(timely, size)
 		}
 	}
 	return timely, nil
-}
-
-// omitGoneTypes keeps a recommendation from naming a machine type that the client or the scheduler has found to be gone. If the
-// answer has nothing else, it stays as it is.
-func (l *ledger) omitGoneTypes(ctx context.Context, question *karasuv1.RecommendRequest, answer *karasuv1.RecommendResponse) error {
-	if err := checkUnavailable(question.GetUnavailableMachineTypes()); err != nil {
-		return err
-	}
-	gone, asked := slices.Concat(question.GetUnavailableMachineTypes(), l.state.GetRefusedMachineTypes()), question.GetSettings()
-	isGone := func(p *karasuv1.Prediction) bool { return hasTypeAmong(p.GetConfiguration(), gone) }
-	first := cmp.Or(answer.GetPredictions()...)
-	others := slices.DeleteFunc(slices.Clone(answer.GetPredictions()), isGone)
-	if !isGone(first) {
-		answer.Predictions = others
-		return nil
-	}
-	size := cmp.Or(others...).GetConfiguration()
-	if !listsCandidates(asked) {
-		second, _, err := l.secondChoice(ctx, l.state.GetSettings(), gone)
-		if err != nil {
-			return err
-		}
-		size = cmp.Or(second, size)
-	}
-	if size == nil {
-		return nil
-	}
-	cause := "the job cannot get that machine type any more"
-	if !hasTypeAmong(first.GetConfiguration(), question.GetUnavailableMachineTypes()) {
-		cause = "Slurm has refused that machine type, which holds until a karasu run gets it again, or until karasu tune resume"
-	}
-	answer.Predictions = others
-	l.leadWith(ctx, size, asked, answer)
-	answer.Caveats = append(answer.Caveats, fmt.Sprintf("%s would come first, but %s", report.Configuration(first.GetConfiguration()), cause))
-	if hasTypeAmong(report.ProductionConfiguration(answer.GetProduction()), gone) {
-		answer.Production = &karasuv1.ProductionSize{MachineType: size.GetMachineType(), ScaleOut: size.GetScaleOut(), Origin: "its " + jobs.SecondChoice}
-	}
-	return nil
 }

@@ -3,8 +3,11 @@ package tuning
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/node/runs/rationale"
@@ -12,45 +15,104 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// doubted is a question about a job that has doubts.
-type doubted struct {
-	job    string
-	doubts []*karasuv1.Doubt
-	goal   rationale.Goal
-	// named is the size that the answer would name, and stated the one that the user names as the present one. Either may be nil.
-	named, stated *karasuv1.Configuration
+// This file collects the facts of [handover.Standing]. None of them is stored.
+
+// Inquiry asks for a job's standing.
+type Inquiry struct {
+	// Workload names the job. Its other labels, if any, may set the question apart from the job's search.
+	Workload model.Workload
+	Doubts   []*karasuv1.Doubt
+	// Script is nil unless the client has read it.
+	Script *karasuv1.PresentScript
+	// Unavailable are the machine types that the client has found to be gone.
+	Unavailable []string
 }
 
-// sizeToKeep reports whether a job's doubts decide an answer. If so, it returns the size that the job has in production, or nil.
-func (s *Service) sizeToKeep(ctx context.Context, q doubted) (_ *karasuv1.ProductionSize, isInDoubt bool, _ error) {
-	if !rationale.MayDecide(q.doubts) {
-		return nil, false, nil
+// Standing returns what an answer must know of a job beside its runs. It is quick for one without a search or a doubt.
+func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, error) {
+	job := in.Workload.Job
+	if err := cmp.Or(checkUnavailable(in.Unavailable), handover.CheckScript(in.Script)); err != nil || job == "" {
+		return handover.Standing{}, err
 	}
-	l, err := s.open(ctx, q.job)
+	out := handover.Standing{Doubts: in.Doubts, Script: in.Script, Request: s.jobs.Summary(job).GetStatus().GetRequest()}
+	searched, err := s.jobs.Search(ctx, model.Workload{Job: job})
+	if err != nil || searched == nil && in.Script == nil && !rationale.MayDecide(in.Doubts) {
+		return out, err
+	}
+	l, err := s.open(ctx, job)
 	if err != nil {
-		return nil, false, err
+		return out, err
 	}
-	r := l.expectedRequest()
-	f := l.facts(r, change{})
-	if err := l.addSearch(ctx, r, &f); err != nil {
-		return nil, false, err
+	next, f, err := l.expect(ctx, true)
+	if err != nil {
+		return out, err
 	}
-	other := cmp.Or(q.stated, l.terms.GetBaseline())
+	out.Production, out.Present, out.Own, out.Usual = l.production(), f.Present.Size, f.Own, l.usualSize()
+	out.Kept = l.afterTuning(next)
+	if searched == nil {
+		return out, nil
+	}
+	out.Request = l.requestAdvice()
+	if ofQuestion, err := s.jobs.Search(ctx, in.Workload); ofQuestion == nil { // the question is about another workload
+		return out, err
+	}
+	if f.Search != nil {
+		out.Result, out.Next = f.Search.Result, next
+	}
+	if next.Objection == rationale.Doubtful {
+		out.Next = out.Kept
+	}
+	return l.withSearch(ctx, out, in.Unavailable)
+}
+
+// withSearch completes the standing of a job that has a search.
+func (l *ledger) withSearch(ctx context.Context, out handover.Standing, unavailable []string) (_ handover.Standing, err error) {
+	out.HasOwnBaseline = len(out.Production) > 0 && !l.followsStudy()
+	out.Lost, out.AwaitsRun = l.failedProbation().GetConfiguration(), !l.measured(nil)
+	if out.Script = cmp.Or(out.Script, l.knownScript(out.Result)); out.Script != nil {
+		out.Search, err = l.advisor.Standing(ctx, l.status.GetJob())
+		if err != nil && !errors.Is(err, advisor.ErrMachinesGone) && !errors.Is(err, advisor.ErrNotFound) { // karasu search status reports that
+			return out, err
+		}
+	}
+	if out.Next.Size == nil {
+		return out, nil
+	}
+	out.Unavailable, out.Refused = unavailable, l.state.GetRefusedMachineTypes()
+	gone := slices.Concat(out.Unavailable, out.Refused)
+	if len(gone) == 0 {
+		return out, nil
+	}
+	out.SecondChoice, _, err = l.secondChoice(ctx, l.state.GetSettings(), gone)
+	return out, err
+}
+
+// knownScript returns a Slurm job's script as its search or its latest run has shown it, or nil if it has none. The
+// search's result may be nil.
+func (l *ledger) knownScript(result *karasuv1.Configuration) *karasuv1.PresentScript {
+	seen := l.terms.GetScript()
+	if seen == nil {
+		return nil
+	}
+	script := &karasuv1.PresentScript{ComparesMachineTypes: len(seen.GetBillingRates()) > 0}
+	if hasSize := seen.GetScaleOut() > 0 || l.terms.GetScriptHasNoSize(); hasSize && seen.GetMachineType() != "" {
+		script.Size = &karasuv1.Configuration{MachineType: seen.GetMachineType(), ScaleOut: max(seen.GetScaleOut(), 1)}
+	}
+	if latest := l.state.GetSettings(); latest.GetSizeUnstated() && len(l.status.GetHistory()) > 0 && !l.hasNewTrial() {
+		script.Size = cmp.Or(latest.GetBaseline(), script.GetSize())
+	}
+	if suited := l.terms.GetProductionScaleOut(); suited > 0 && result != nil && l.searchIsLater() {
+		script.MachineType, script.Replacements = seen.GetMachineType(), map[uint32]uint32{result.GetScaleOut(): suited}
+	}
+	return script
+}
+
+// usualSize returns the baseline of the job's search, or else the size of its imported runs in production, or nil.
+func (l *ledger) usualSize() *karasuv1.Configuration {
 	if size, isKnown := jobs.SizeInProduction(l.comparableRuns()); isKnown {
-		other = cmp.Or(other, wire.FromConfiguration(size))
+		return cmp.Or(l.terms.GetBaseline(), wire.FromConfiguration(size))
 	}
-	if !rationale.InDoubt(q.doubts, rationale.Move{Own: cmp.Or(f.Present.Size, f.Own, other), Named: q.named, Goal: q.goal}) {
-		return nil, false, nil
-	}
-	d := l.afterTuning(handover.Decide(f))
-	switch {
-	case d.Size == nil:
-		d.Size, d.Origin = other, rationale.Kept
-	case d.Origin.FollowsSearch(): // its search for the lowest cost is exempt, but this question is not
-		d.Origin = rationale.Kept
-	}
-	d.Objection = cmp.Or(d.Objection, rationale.Doubtful)
-	return d.Message(), true, nil
+	return l.terms.GetBaseline()
 }
 
 // afterTuning replaces the baseline of a decision by the size to which tuning or a pin has moved the job since.
@@ -62,9 +124,8 @@ func (l *ledger) afterTuning(d handover.Decision) handover.Decision {
 	return d
 }
 
-// KeptSizes returns the jobs whose doubts decide their answers, each with its size in production or nil. An empty
-// name stands for all jobs.
-func (s *Service) KeptSizes(ctx context.Context, job string) (map[string]*karasuv1.ProductionSize, error) {
+// DoubtedJobs returns the standing of each job with a doubt that may decide. An empty name stands for all jobs.
+func (s *Service) DoubtedJobs(ctx context.Context, job string) (map[string]handover.Standing, error) {
 	all, err := s.doubtsOf(ctx, job)
 	if err != nil {
 		return nil, err
@@ -73,81 +134,20 @@ func (s *Service) KeptSizes(ctx context.Context, job string) (map[string]*karasu
 	for _, d := range all {
 		byJob[d.GetJob()] = append(byJob[d.GetJob()], d)
 	}
-	kept := map[string]*karasuv1.ProductionSize{}
+	out := map[string]handover.Standing{}
 	for name, doubts := range byJob {
-		searched, err := s.jobs.Search(ctx, model.Workload{Job: name})
-		if err != nil {
+		if !rationale.MayDecide(doubts) {
+			continue
+		}
+		if out[name], err = s.Standing(ctx, Inquiry{Workload: model.Workload{Job: name}, Doubts: doubts}); err != nil {
 			return nil, err
 		}
-		size, isInDoubt, err := s.sizeToKeep(ctx, doubted{job: name, doubts: doubts, goal: rationale.GoalOfSearch(searched.GetSettings()), named: searched.GetResult().GetConfiguration()})
-		if err != nil {
-			return nil, err
-		}
-		if isInDoubt {
-			kept[name] = size
-		}
 	}
-	return kept, nil
+	return out, nil
 }
 
-// withholdRecommendation replaces the advice for a job in doubt by its size in production. It reports whether it has.
-func (s *Service) withholdRecommendation(ctx context.Context, question *karasuv1.RecommendRequest, answer *karasuv1.RecommendResponse) (bool, error) {
-	if hasNoSizeToKeep := answer.GetOutgrown() != "" || answer.GetNeverCompleted(); hasNoSizeToKeep { // failures show that, and no doubt concerns those
-		return false, nil
-	}
-	asked := question.GetSettings()
-	kept, isInDoubt, err := s.sizeToKeep(ctx, doubted{
-		job: model.NormalizeName(asked.GetWorkload().GetJob()), doubts: answer.GetDoubts(), goal: rationale.GoalOf(answer.GetObjective(), answer.GetScaling().GetMinEfficiency()),
-		named: cmp.Or(answer.GetPredictions()...).GetConfiguration(), stated: question.GetCurrent(),
-	})
-	isOnlyMeasured := rationale.Origin(answer.GetProduction().GetOrigin()) == rationale.AsWritten
-	if !isInDoubt || isOnlyMeasured {
-		return false, err
-	}
-	answer.InDoubt, answer.Suggested, answer.Production = true, answer.GetPredictions(), kept
-	answer.Predictions = nil
-	if kept != nil {
-		size := &karasuv1.Configuration{MachineType: kept.GetMachineType(), ScaleOut: kept.GetScaleOut()}
-		answer.Predictions = []*karasuv1.Prediction{{Configuration: size}} // a forecast would rest on the doubted runs
-	}
-	if answer.GetScaling() != nil {
-		answer.Scaling.ChosenNodes = 0
-	}
-	forgetFirstPrediction(answer)
-	answer.WithoutOthers = nil
-	return true, nil
-}
-
-// withholdSweep removes the size that a sweep names for a job in doubt. Its forecasts stay.
-func (s *Service) withholdSweep(ctx context.Context, answer *karasuv1.SweepResponse) error {
-	_, isInDoubt, err := s.sizeToKeep(ctx, doubted{job: answer.GetTarget().GetJob(), doubts: answer.GetDoubts(), goal: rationale.GoalOf("", answer.GetScaling().GetMinEfficiency())})
-	if !isInDoubt {
-		return err
-	}
-	answer.Answer, answer.Choice = nil, nil
-	if curve := answer.GetScaling(); curve != nil {
-		curve.ChosenNodes, curve.MinEfficiency = 0, 0
-	}
-	return nil
-}
-
-// markSearch notes whether a search's incumbent is only a suggestion. The state may be nil.
-func (s *Service) markSearch(ctx context.Context, state *karasuv1.SearchState) (err error) {
-	if settings := state.GetSettings(); settings != nil {
-		_, state.InDoubt, err = s.sizeToKeep(ctx, doubted{job: settings.GetWorkload().GetJob(), doubts: state.GetDoubts(), goal: rationale.GoalOfSearch(settings), named: state.GetIncumbent().GetConfiguration()})
-	}
-	return err
-}
-
-// markSearches is [Service.markSearch] for a list, whose states lack their doubts.
-func (s *Service) markSearches(ctx context.Context, states []*karasuv1.SearchState) error {
-	for _, state := range states {
-		job := state.GetSettings().GetWorkload().GetJob()
-		kept, err := s.KeptSizes(ctx, job)
-		if err != nil {
-			return err
-		}
-		_, state.InDoubt = kept[job]
-	}
-	return nil
+// Production returns the decision on a job's size, or nil unless it has a search with a result.
+func (s *Service) Production(ctx context.Context, job string) (*karasuv1.ProductionSize, error) {
+	standing, err := s.Standing(ctx, Inquiry{Workload: model.Workload{Job: job}})
+	return standing.Next.Message(), err
 }

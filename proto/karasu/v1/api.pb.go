@@ -262,6 +262,170 @@ func (CloseCallKind) EnumDescriptor() ([]byte, []int) {
 	return file_karasu_v1_api_proto_rawDescGZIP(), []int{3}
 }
 
+// AnswerAction is what to do with a job.
+type AnswerAction int32
+
+const (
+	AnswerAction_ANSWER_ACTION_UNSPECIFIED AnswerAction = 0
+	// Give the job the answer's size.
+	AnswerAction_ANSWER_ACTION_USE AnswerAction = 1
+	// Leave the job on the size that it has, which is the answer's.
+	AnswerAction_ANSWER_ACTION_KEEP AnswerAction = 2
+	// Let the job release idle workers, as the analysis describes.
+	AnswerAction_ANSWER_ACTION_RELEASE_IDLE AnswerAction = 3
+	// No size can be named.
+	AnswerAction_ANSWER_ACTION_NONE AnswerAction = 4
+)
+
+// Enum value maps for AnswerAction.
+var (
+	AnswerAction_name = map[int32]string{
+		0: "ANSWER_ACTION_UNSPECIFIED",
+		1: "ANSWER_ACTION_USE",
+		2: "ANSWER_ACTION_KEEP",
+		3: "ANSWER_ACTION_RELEASE_IDLE",
+		4: "ANSWER_ACTION_NONE",
+	}
+	AnswerAction_value = map[string]int32{
+		"ANSWER_ACTION_UNSPECIFIED":  0,
+		"ANSWER_ACTION_USE":          1,
+		"ANSWER_ACTION_KEEP":         2,
+		"ANSWER_ACTION_RELEASE_IDLE": 3,
+		"ANSWER_ACTION_NONE":         4,
+	}
+)
+
+func (x AnswerAction) Enum() *AnswerAction {
+	p := new(AnswerAction)
+	*p = x
+	return p
+}
+
+func (x AnswerAction) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (AnswerAction) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_api_proto_enumTypes[4].Descriptor()
+}
+
+func (AnswerAction) Type() protoreflect.EnumType {
+	return &file_karasu_v1_api_proto_enumTypes[4]
+}
+
+func (x AnswerAction) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use AnswerAction.Descriptor instead.
+func (AnswerAction) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{4}
+}
+
+// AnswerReason is what has decided an answer. More may be added.
+type AnswerReason int32
+
+const (
+	AnswerReason_ANSWER_REASON_UNSPECIFIED AnswerReason = 0
+	// The size is first in the ranking for the goal.
+	AnswerReason_ANSWER_REASON_RANKING AnswerReason = 1
+	// It is the result of the job's search.
+	AnswerReason_ANSWER_REASON_SEARCH_RESULT AnswerReason = 2
+	// It is the largest with the goal's parallel efficiency.
+	AnswerReason_ANSWER_REASON_EFFICIENCY AnswerReason = 3
+	// It is the advice of the analysis of the job's logs.
+	AnswerReason_ANSWER_REASON_ANALYSIS AnswerReason = 4
+	// Nothing is known of the job's needs, so the size is a guess.
+	AnswerReason_ANSWER_REASON_NO_EVIDENCE AnswerReason = 5
+	// The job's runs are in doubt.
+	AnswerReason_ANSWER_REASON_IN_DOUBT AnswerReason = 6
+	// There is an objection to the job's search, which Answer.objection names.
+	AnswerReason_ANSWER_REASON_OBJECTION AnswerReason = 7
+	// The commands in the job's script have changed since its search.
+	AnswerReason_ANSWER_REASON_EDITED_SCRIPT AnswerReason = 8
+	// The suggested size does not suit the time limit or the bill of the job's script.
+	AnswerReason_ANSWER_REASON_SCRIPT_LIMITS AnswerReason = 9
+	// The job cannot get the machine type of the suggested size.
+	AnswerReason_ANSWER_REASON_UNAVAILABLE AnswerReason = 10
+	// No run of a study's job has completed.
+	AnswerReason_ANSWER_REASON_NEVER_COMPLETED AnswerReason = 11
+	// The job runs on Slurm and has had no search, so it keeps the request in its script.
+	AnswerReason_ANSWER_REASON_ONLY_MEASURED AnswerReason = 12
+	// Production shows that the job cannot complete on the suggested size.
+	AnswerReason_ANSWER_REASON_OUTGROWN AnswerReason = 13
+	// The job's runs are those of several programs or workloads.
+	AnswerReason_ANSWER_REASON_MIXED_JOB AnswerReason = 14
+	// Every candidate is ruled out.
+	AnswerReason_ANSWER_REASON_NO_CANDIDATE AnswerReason = 15
+)
+
+// Enum value maps for AnswerReason.
+var (
+	AnswerReason_name = map[int32]string{
+		0:  "ANSWER_REASON_UNSPECIFIED",
+		1:  "ANSWER_REASON_RANKING",
+		2:  "ANSWER_REASON_SEARCH_RESULT",
+		3:  "ANSWER_REASON_EFFICIENCY",
+		4:  "ANSWER_REASON_ANALYSIS",
+		5:  "ANSWER_REASON_NO_EVIDENCE",
+		6:  "ANSWER_REASON_IN_DOUBT",
+		7:  "ANSWER_REASON_OBJECTION",
+		8:  "ANSWER_REASON_EDITED_SCRIPT",
+		9:  "ANSWER_REASON_SCRIPT_LIMITS",
+		10: "ANSWER_REASON_UNAVAILABLE",
+		11: "ANSWER_REASON_NEVER_COMPLETED",
+		12: "ANSWER_REASON_ONLY_MEASURED",
+		13: "ANSWER_REASON_OUTGROWN",
+		14: "ANSWER_REASON_MIXED_JOB",
+		15: "ANSWER_REASON_NO_CANDIDATE",
+	}
+	AnswerReason_value = map[string]int32{
+		"ANSWER_REASON_UNSPECIFIED":     0,
+		"ANSWER_REASON_RANKING":         1,
+		"ANSWER_REASON_SEARCH_RESULT":   2,
+		"ANSWER_REASON_EFFICIENCY":      3,
+		"ANSWER_REASON_ANALYSIS":        4,
+		"ANSWER_REASON_NO_EVIDENCE":     5,
+		"ANSWER_REASON_IN_DOUBT":        6,
+		"ANSWER_REASON_OBJECTION":       7,
+		"ANSWER_REASON_EDITED_SCRIPT":   8,
+		"ANSWER_REASON_SCRIPT_LIMITS":   9,
+		"ANSWER_REASON_UNAVAILABLE":     10,
+		"ANSWER_REASON_NEVER_COMPLETED": 11,
+		"ANSWER_REASON_ONLY_MEASURED":   12,
+		"ANSWER_REASON_OUTGROWN":        13,
+		"ANSWER_REASON_MIXED_JOB":       14,
+		"ANSWER_REASON_NO_CANDIDATE":    15,
+	}
+)
+
+func (x AnswerReason) Enum() *AnswerReason {
+	p := new(AnswerReason)
+	*p = x
+	return p
+}
+
+func (x AnswerReason) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (AnswerReason) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_api_proto_enumTypes[5].Descriptor()
+}
+
+func (AnswerReason) Type() protoreflect.EnumType {
+	return &file_karasu_v1_api_proto_enumTypes[5]
+}
+
+func (x AnswerReason) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use AnswerReason.Descriptor instead.
+func (AnswerReason) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{5}
+}
+
 type Workload struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Infrastructure string                 `protobuf:"bytes,1,opt,name=infrastructure,proto3" json:"infrastructure,omitempty"`
@@ -2766,7 +2930,8 @@ type SearchState struct {
 	InDoubt bool `protobuf:"varint,210,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
 	// Absent unless the search has had a reason to suspect the runs from before it.
 	Check *WorkCheck `protobuf:"bytes,80,opt,name=check,proto3" json:"check,omitempty"`
-	// Only GetSearch sets these. Either may be absent.
+	// Only GetSearch sets these. Any may be absent. The answer is what the job gets of the best size.
+	Answer     *Answer         `protobuf:"bytes,220,opt,name=answer,proto3" json:"answer,omitempty"`
 	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
 	Request    *RequestAdvice  `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
 	// Absent unless the noise between runs could change the best size so far.
@@ -2971,6 +3136,13 @@ func (x *SearchState) GetInDoubt() bool {
 func (x *SearchState) GetCheck() *WorkCheck {
 	if x != nil {
 		return x.Check
+	}
+	return nil
+}
+
+func (x *SearchState) GetAnswer() *Answer {
+	if x != nil {
+		return x.Answer
 	}
 	return nil
 }
@@ -3972,7 +4144,9 @@ type GetSearchRequest struct {
 	// Add the forecast for each candidate.
 	Forecasts bool `protobuf:"varint,3,opt,name=forecasts,proto3" json:"forecasts,omitempty"`
 	// While the job is being measured again, describe the search as it was before, which production still follows.
-	Standing      bool `protobuf:"varint,80,opt,name=standing,proto3" json:"standing,omitempty"`
+	Standing bool `protobuf:"varint,80,opt,name=standing,proto3" json:"standing,omitempty"`
+	// As in RecommendRequest.
+	Script        *PresentScript `protobuf:"bytes,220,opt,name=script,proto3" json:"script,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4033,6 +4207,13 @@ func (x *GetSearchRequest) GetStanding() bool {
 		return x.Standing
 	}
 	return false
+}
+
+func (x *GetSearchRequest) GetScript() *PresentScript {
+	if x != nil {
+		return x.Script
+	}
+	return nil
 }
 
 type GetSearchResponse struct {
@@ -4249,8 +4430,10 @@ type RecommendRequest struct {
 	Verdicts bool `protobuf:"varint,3,opt,name=verdicts,proto3" json:"verdicts,omitempty"`
 	// As in BeginRunRequest. They matter only to a job that has a search.
 	UnavailableMachineTypes []string `protobuf:"bytes,170,rep,name=unavailable_machine_types,json=unavailableMachineTypes,proto3" json:"unavailable_machine_types,omitempty"`
-	unknownFields           protoimpl.UnknownFields
-	sizeCache               protoimpl.SizeCache
+	// Without it, a Slurm job's script is taken to be as the daemon last knew it.
+	Script        *PresentScript `protobuf:"bytes,220,opt,name=script,proto3" json:"script,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecommendRequest) Reset() {
@@ -4311,9 +4494,252 @@ func (x *RecommendRequest) GetUnavailableMachineTypes() []string {
 	return nil
 }
 
-type RecommendResponse struct {
+func (x *RecommendRequest) GetScript() *PresentScript {
+	if x != nil {
+		return x.Script
+	}
+	return nil
+}
+
+// PresentScript is what a client has read in the script of a Slurm job that has had a search. It has none of its text.
+type PresentScript struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Best first, at most 5. If there is a front, they span it, by rising first objective.
+	// The size that the script asks for. Absent if it has a placeholder instead.
+	Size *Configuration `protobuf:"bytes,1,opt,name=size,proto3" json:"size,omitempty"`
+	// The search compares machine types, so the size also stands in for an answer on another.
+	ComparesMachineTypes bool `protobuf:"varint,2,opt,name=compares_machine_types,json=comparesMachineTypes,proto3" json:"compares_machine_types,omitempty"`
+	// The size, if the script asks for another partition or other threads than in its search.
+	DepartedSize *Configuration `protobuf:"bytes,3,opt,name=departed_size,json=departedSize,proto3" json:"departed_size,omitempty"`
+	// That edit has changed the ranks on each unit, so no size of the search holds any more.
+	HasOtherRanks bool `protobuf:"varint,4,opt,name=has_other_ranks,json=hasOtherRanks,proto3" json:"has_other_ranks,omitempty"`
+	// The size is neither the one that the search saw, nor its result. Absent if the script could not be read.
+	IsResized *bool `protobuf:"varint,5,opt,name=is_resized,json=isResized,proto3,oneof" json:"is_resized,omitempty"`
+	// Set if the script's commands have changed since its search. As script_digest in FinishRunRequest.
+	EditedDigest string `protobuf:"bytes,6,opt,name=edited_digest,json=editedDigest,proto3" json:"edited_digest,omitempty"`
+	// The machine type to which is_resized and the following fields apply.
+	MachineType string `protobuf:"bytes,7,opt,name=machine_type,json=machineType,proto3" json:"machine_type,omitempty"`
+	// The sizes that do not suit the script's time limit or its bill, each with the size to use instead.
+	Replacements map[uint32]uint32 `protobuf:"bytes,8,rep,name=replacements,proto3" json:"replacements,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// Every larger size than 1 would only start further copies of the program.
+	IsSingleProcess bool `protobuf:"varint,9,opt,name=is_single_process,json=isSingleProcess,proto3" json:"is_single_process,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *PresentScript) Reset() {
+	*x = PresentScript{}
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PresentScript) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PresentScript) ProtoMessage() {}
+
+func (x *PresentScript) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PresentScript.ProtoReflect.Descriptor instead.
+func (*PresentScript) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *PresentScript) GetSize() *Configuration {
+	if x != nil {
+		return x.Size
+	}
+	return nil
+}
+
+func (x *PresentScript) GetComparesMachineTypes() bool {
+	if x != nil {
+		return x.ComparesMachineTypes
+	}
+	return false
+}
+
+func (x *PresentScript) GetDepartedSize() *Configuration {
+	if x != nil {
+		return x.DepartedSize
+	}
+	return nil
+}
+
+func (x *PresentScript) GetHasOtherRanks() bool {
+	if x != nil {
+		return x.HasOtherRanks
+	}
+	return false
+}
+
+func (x *PresentScript) GetIsResized() bool {
+	if x != nil && x.IsResized != nil {
+		return *x.IsResized
+	}
+	return false
+}
+
+func (x *PresentScript) GetEditedDigest() string {
+	if x != nil {
+		return x.EditedDigest
+	}
+	return ""
+}
+
+func (x *PresentScript) GetMachineType() string {
+	if x != nil {
+		return x.MachineType
+	}
+	return ""
+}
+
+func (x *PresentScript) GetReplacements() map[uint32]uint32 {
+	if x != nil {
+		return x.Replacements
+	}
+	return nil
+}
+
+func (x *PresentScript) GetIsSingleProcess() bool {
+	if x != nil {
+		return x.IsSingleProcess
+	}
+	return false
+}
+
+// Answer is the daemon's decision on a job's size. Every command, page and client shows it.
+type Answer struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Action AnswerAction           `protobuf:"varint,1,opt,name=action,proto3,enum=karasu.v1.AnswerAction" json:"action,omitempty"`
+	// The size, with its runtime and cost unless no forecast can be trusted. Absent if the action is none.
+	Prediction *Prediction `protobuf:"bytes,2,opt,name=prediction,proto3" json:"prediction,omitempty"`
+	// With the action to release idle workers, the size for a client that can only set a size.
+	Fixed *Prediction `protobuf:"bytes,3,opt,name=fixed,proto3" json:"fixed,omitempty"`
+	// The probability of meeting target and budget that a size needed to be preferred; 0 without such limits.
+	RequiredProbability float64      `protobuf:"fixed64,4,opt,name=required_probability,json=requiredProbability,proto3" json:"required_probability,omitempty"`
+	Reason              AnswerReason `protobuf:"varint,5,opt,name=reason,proto3,enum=karasu.v1.AnswerReason" json:"reason,omitempty"`
+	// The size that the job's runs suggest, if the reason has replaced it. It is no advice.
+	Suggested *Configuration `protobuf:"bytes,6,opt,name=suggested,proto3" json:"suggested,omitempty"`
+	// As objection_kind in ProductionSize, if an objection or a doubt has decided.
+	Objection string `protobuf:"bytes,7,opt,name=objection,proto3" json:"objection,omitempty"`
+	// The size is the one in the job's script.
+	IsInScript bool `protobuf:"varint,8,opt,name=is_in_script,json=isInScript,proto3" json:"is_in_script,omitempty"`
+	// What the job's runs in production add to the answer.
+	Notes         []string `protobuf:"bytes,9,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Answer) Reset() {
+	*x = Answer{}
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Answer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Answer) ProtoMessage() {}
+
+func (x *Answer) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Answer.ProtoReflect.Descriptor instead.
+func (*Answer) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Answer) GetAction() AnswerAction {
+	if x != nil {
+		return x.Action
+	}
+	return AnswerAction_ANSWER_ACTION_UNSPECIFIED
+}
+
+func (x *Answer) GetPrediction() *Prediction {
+	if x != nil {
+		return x.Prediction
+	}
+	return nil
+}
+
+func (x *Answer) GetFixed() *Prediction {
+	if x != nil {
+		return x.Fixed
+	}
+	return nil
+}
+
+func (x *Answer) GetRequiredProbability() float64 {
+	if x != nil {
+		return x.RequiredProbability
+	}
+	return 0
+}
+
+func (x *Answer) GetReason() AnswerReason {
+	if x != nil {
+		return x.Reason
+	}
+	return AnswerReason_ANSWER_REASON_UNSPECIFIED
+}
+
+func (x *Answer) GetSuggested() *Configuration {
+	if x != nil {
+		return x.Suggested
+	}
+	return nil
+}
+
+func (x *Answer) GetObjection() string {
+	if x != nil {
+		return x.Objection
+	}
+	return ""
+}
+
+func (x *Answer) GetIsInScript() bool {
+	if x != nil {
+		return x.IsInScript
+	}
+	return false
+}
+
+func (x *Answer) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+type RecommendResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Answer *Answer                `protobuf:"bytes,220,opt,name=answer,proto3" json:"answer,omitempty"`
+	// At most 5. The first has the answer's size, or its fixed size. The others follow best first. If there is a
+	// front, they span it, by rising first objective.
 	Predictions []*Prediction `protobuf:"bytes,1,rep,name=predictions,proto3" json:"predictions,omitempty"`
 	Weights     []*Weight     `protobuf:"bytes,2,rep,name=weights,proto3" json:"weights,omitempty"`
 	// What the answer rests on.
@@ -4329,7 +4755,7 @@ type RecommendResponse struct {
 	// Best objective of a valid run of the job; absent where there is none.
 	Best *float64 `protobuf:"fixed64,8,opt,name=best,proto3,oneof" json:"best,omitempty"`
 	// Sizing advice, without history, if the job has Spark event logs and the objective is cost.
-	// Its proposal is the first prediction unless it misses the target.
+	// It then decides the answer.
 	Analysis *JobAnalysis `protobuf:"bytes,9,opt,name=analysis,proto3" json:"analysis,omitempty"`
 	// Nothing is known about the job's needs, so predictions start from the input size.
 	NoEvidence bool `protobuf:"varint,10,opt,name=no_evidence,json=noEvidence,proto3" json:"no_evidence,omitempty"`
@@ -4387,11 +4813,11 @@ type RecommendResponse struct {
 	// A doubt keeps the job on the size that it has in production. That size is then the only prediction, and there
 	// is none if the job has no such size.
 	InDoubt bool `protobuf:"varint,210,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
-	// With in_doubt, the ranking that the runs suggest. It is no advice.
+	// With in_doubt, or if the answer names no size, the ranking that the runs suggest. It is no advice.
 	Suggested []*Prediction `protobuf:"bytes,211,rep,name=suggested,proto3" json:"suggested,omitempty"`
 	// The home has joined a network, but has not yet received all of its records.
 	FirstExchangeUnfinished bool `protobuf:"varint,92,opt,name=first_exchange_unfinished,json=firstExchangeUnfinished,proto3" json:"first_exchange_unfinished,omitempty"`
-	// Absent unless the job has a search. After a lost run, an overriding size is also the first prediction.
+	// Absent unless the job has a search or is in doubt. An overriding size is also the answer.
 	Production *ProductionSize `protobuf:"bytes,110,opt,name=production,proto3" json:"production,omitempty"`
 	// The latest command of karasu search run was edited, and the answer is based on the runs of an earlier one.
 	UnmeasuredCommand bool `protobuf:"varint,130,opt,name=unmeasured_command,json=unmeasuredCommand,proto3" json:"unmeasured_command,omitempty"`
@@ -4408,7 +4834,7 @@ type RecommendResponse struct {
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4420,7 +4846,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4433,7 +4859,14 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *RecommendResponse) GetAnswer() *Answer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
 }
 
 func (x *RecommendResponse) GetPredictions() []*Prediction {
@@ -4761,7 +5194,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4773,7 +5206,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4786,7 +5219,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Sources) GetOrganisations() uint32 {
@@ -4832,7 +5265,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4844,7 +5277,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4857,7 +5290,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 type Peer struct {
@@ -4908,7 +5341,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4920,7 +5353,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4933,7 +5366,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -5094,7 +5527,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5539,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5552,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -5146,7 +5579,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5158,7 +5591,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5171,7 +5604,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -5205,7 +5638,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5650,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5663,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Topic) GetName() string {
@@ -5319,7 +5752,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5331,7 +5764,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5344,7 +5777,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -5387,7 +5820,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5399,7 +5832,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5412,7 +5845,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -5532,7 +5965,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5544,7 +5977,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5557,7 +5990,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -5701,7 +6134,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5713,7 +6146,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5726,7 +6159,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -5831,7 +6264,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5843,7 +6276,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5856,7 +6289,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -5913,7 +6346,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6358,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6371,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -6048,7 +6481,7 @@ type OmittedSize struct {
 
 func (x *OmittedSize) Reset() {
 	*x = OmittedSize{}
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6060,7 +6493,7 @@ func (x *OmittedSize) String() string {
 func (*OmittedSize) ProtoMessage() {}
 
 func (x *OmittedSize) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6073,7 +6506,7 @@ func (x *OmittedSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OmittedSize.ProtoReflect.Descriptor instead.
 func (*OmittedSize) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *OmittedSize) GetJob() string {
@@ -6137,7 +6570,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6582,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6595,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -6218,7 +6651,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6230,7 +6663,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6243,7 +6676,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -6287,7 +6720,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[56]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6732,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[56]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6745,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -6352,7 +6785,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[57]
+	mi := &file_karasu_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6364,7 +6797,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[57]
+	mi := &file_karasu_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6377,7 +6810,7 @@ func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
 func (*Sources_Contributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41, 0}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *Sources_Contributor) GetOrganisation() string {
@@ -6429,7 +6862,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[58]
+	mi := &file_karasu_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6441,7 +6874,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[58]
+	mi := &file_karasu_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6454,7 +6887,7 @@ func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
 func (*Sources_Omission) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41, 1}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43, 1}
 }
 
 func (x *Sources_Omission) GetReason() string {
@@ -6767,8 +7200,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\v_core_hoursB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hours\"\xe1\n" +
-	"\n" +
+	"_gpu_hours\"\x8d\v\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -6798,7 +7230,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x15first_trial_disagrees\x18\x13 \x01(\bR\x13firstTrialDisagrees\x12(\n" +
 	"\x06doubts\x18F \x03(\v2\x10.karasu.v1.DoubtR\x06doubts\x12\x1a\n" +
 	"\bin_doubt\x18\xd2\x01 \x01(\bR\ainDoubt\x12*\n" +
-	"\x05check\x18P \x01(\v2\x14.karasu.v1.WorkCheckR\x05check\x129\n" +
+	"\x05check\x18P \x01(\v2\x14.karasu.v1.WorkCheckR\x05check\x12*\n" +
+	"\x06answer\x18\xdc\x01 \x01(\v2\x11.karasu.v1.AnswerR\x06answer\x129\n" +
 	"\n" +
 	"production\x18n \x01(\v2\x19.karasu.v1.ProductionSizeR\n" +
 	"production\x122\n" +
@@ -6887,12 +7320,13 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"d\n" +
 	"\x12UndoReportResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x12 \n" +
-	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"z\n" +
+	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"\xad\x01\n" +
 	"\x10GetSearchRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1a\n" +
 	"\bverdicts\x18\x02 \x01(\bR\bverdicts\x12\x1c\n" +
 	"\tforecasts\x18\x03 \x01(\bR\tforecasts\x12\x1a\n" +
-	"\bstanding\x18P \x01(\bR\bstanding\"A\n" +
+	"\bstanding\x18P \x01(\bR\bstanding\x121\n" +
+	"\x06script\x18\xdc\x01 \x01(\v2\x18.karasu.v1.PresentScriptR\x06script\"A\n" +
 	"\x11GetSearchResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\x15\n" +
 	"\x13ListSearchesRequest\"J\n" +
@@ -6900,13 +7334,43 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\bsearches\x18\x01 \x03(\v2\x16.karasu.v1.SearchStateR\bsearches\"'\n" +
 	"\x13DeleteSearchRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"\x16\n" +
-	"\x14DeleteSearchResponse\"\xd6\x01\n" +
+	"\x14DeleteSearchResponse\"\x89\x02\n" +
 	"\x10RecommendRequest\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x122\n" +
 	"\acurrent\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\acurrent\x12\x1a\n" +
 	"\bverdicts\x18\x03 \x01(\bR\bverdicts\x12;\n" +
-	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\"\xe1\x0e\n" +
-	"\x11RecommendResponse\x127\n" +
+	"\x19unavailable_machine_types\x18\xaa\x01 \x03(\tR\x17unavailableMachineTypes\x121\n" +
+	"\x06script\x18\xdc\x01 \x01(\v2\x18.karasu.v1.PresentScriptR\x06script\"\x92\x04\n" +
+	"\rPresentScript\x12,\n" +
+	"\x04size\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x04size\x124\n" +
+	"\x16compares_machine_types\x18\x02 \x01(\bR\x14comparesMachineTypes\x12=\n" +
+	"\rdeparted_size\x18\x03 \x01(\v2\x18.karasu.v1.ConfigurationR\fdepartedSize\x12&\n" +
+	"\x0fhas_other_ranks\x18\x04 \x01(\bR\rhasOtherRanks\x12\"\n" +
+	"\n" +
+	"is_resized\x18\x05 \x01(\bH\x00R\tisResized\x88\x01\x01\x12#\n" +
+	"\redited_digest\x18\x06 \x01(\tR\feditedDigest\x12!\n" +
+	"\fmachine_type\x18\a \x01(\tR\vmachineType\x12N\n" +
+	"\freplacements\x18\b \x03(\v2*.karasu.v1.PresentScript.ReplacementsEntryR\freplacements\x12*\n" +
+	"\x11is_single_process\x18\t \x01(\bR\x0fisSingleProcess\x1a?\n" +
+	"\x11ReplacementsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01B\r\n" +
+	"\v_is_resized\"\x8f\x03\n" +
+	"\x06Answer\x12/\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x17.karasu.v1.AnswerActionR\x06action\x125\n" +
+	"\n" +
+	"prediction\x18\x02 \x01(\v2\x15.karasu.v1.PredictionR\n" +
+	"prediction\x12+\n" +
+	"\x05fixed\x18\x03 \x01(\v2\x15.karasu.v1.PredictionR\x05fixed\x121\n" +
+	"\x14required_probability\x18\x04 \x01(\x01R\x13requiredProbability\x12/\n" +
+	"\x06reason\x18\x05 \x01(\x0e2\x17.karasu.v1.AnswerReasonR\x06reason\x126\n" +
+	"\tsuggested\x18\x06 \x01(\v2\x18.karasu.v1.ConfigurationR\tsuggested\x12\x1c\n" +
+	"\tobjection\x18\a \x01(\tR\tobjection\x12 \n" +
+	"\fis_in_script\x18\b \x01(\bR\n" +
+	"isInScript\x12\x14\n" +
+	"\x05notes\x18\t \x03(\tR\x05notes\"\x8d\x0f\n" +
+	"\x11RecommendResponse\x12*\n" +
+	"\x06answer\x18\xdc\x01 \x01(\v2\x11.karasu.v1.AnswerR\x06answer\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
 	"\aweights\x18\x02 \x03(\v2\x11.karasu.v1.WeightR\aweights\x12\x14\n" +
 	"\x05basis\x18\x03 \x01(\tR\x05basis\x12/\n" +
@@ -7160,7 +7624,31 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x1aCLOSE_CALL_KIND_EFFICIENCY\x10\x01\x12\x19\n" +
 	"\x15CLOSE_CALL_KIND_LIMIT\x10\x02\x12\x1d\n" +
 	"\x19CLOSE_CALL_KIND_OBJECTIVE\x10\x03\x12\x19\n" +
-	"\x15CLOSE_CALL_KIND_FRONT\x10\x042\xf0\x1b\n" +
+	"\x15CLOSE_CALL_KIND_FRONT\x10\x04*\x94\x01\n" +
+	"\fAnswerAction\x12\x1d\n" +
+	"\x19ANSWER_ACTION_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11ANSWER_ACTION_USE\x10\x01\x12\x16\n" +
+	"\x12ANSWER_ACTION_KEEP\x10\x02\x12\x1e\n" +
+	"\x1aANSWER_ACTION_RELEASE_IDLE\x10\x03\x12\x16\n" +
+	"\x12ANSWER_ACTION_NONE\x10\x04*\xf9\x03\n" +
+	"\fAnswerReason\x12\x1d\n" +
+	"\x19ANSWER_REASON_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15ANSWER_REASON_RANKING\x10\x01\x12\x1f\n" +
+	"\x1bANSWER_REASON_SEARCH_RESULT\x10\x02\x12\x1c\n" +
+	"\x18ANSWER_REASON_EFFICIENCY\x10\x03\x12\x1a\n" +
+	"\x16ANSWER_REASON_ANALYSIS\x10\x04\x12\x1d\n" +
+	"\x19ANSWER_REASON_NO_EVIDENCE\x10\x05\x12\x1a\n" +
+	"\x16ANSWER_REASON_IN_DOUBT\x10\x06\x12\x1b\n" +
+	"\x17ANSWER_REASON_OBJECTION\x10\a\x12\x1f\n" +
+	"\x1bANSWER_REASON_EDITED_SCRIPT\x10\b\x12\x1f\n" +
+	"\x1bANSWER_REASON_SCRIPT_LIMITS\x10\t\x12\x1d\n" +
+	"\x19ANSWER_REASON_UNAVAILABLE\x10\n" +
+	"\x12!\n" +
+	"\x1dANSWER_REASON_NEVER_COMPLETED\x10\v\x12\x1f\n" +
+	"\x1bANSWER_REASON_ONLY_MEASURED\x10\f\x12\x1a\n" +
+	"\x16ANSWER_REASON_OUTGROWN\x10\r\x12\x1b\n" +
+	"\x17ANSWER_REASON_MIXED_JOB\x10\x0e\x12\x1e\n" +
+	"\x1aANSWER_REASON_NO_CANDIDATE\x10\x0f2\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +
@@ -7224,367 +7712,384 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_api_proto_rawDescData
 }
 
-var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
 	(StepEnding)(0),                      // 2: karasu.v1.StepEnding
 	(CloseCallKind)(0),                   // 3: karasu.v1.CloseCallKind
-	(*Workload)(nil),                     // 4: karasu.v1.Workload
-	(*Configuration)(nil),                // 5: karasu.v1.Configuration
-	(*Run)(nil),                          // 6: karasu.v1.Run
-	(*RunAllocation)(nil),                // 7: karasu.v1.RunAllocation
-	(*InterruptedAttempt)(nil),           // 8: karasu.v1.InterruptedAttempt
-	(*RunBilling)(nil),                   // 9: karasu.v1.RunBilling
-	(*StatusRequest)(nil),                // 10: karasu.v1.StatusRequest
-	(*StatusResponse)(nil),               // 11: karasu.v1.StatusResponse
-	(*ImportRunsRequest)(nil),            // 12: karasu.v1.ImportRunsRequest
-	(*ImportRunsResponse)(nil),           // 13: karasu.v1.ImportRunsResponse
-	(*RunCorrection)(nil),                // 14: karasu.v1.RunCorrection
-	(*ListRunsRequest)(nil),              // 15: karasu.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),             // 16: karasu.v1.ListRunsResponse
-	(*DeleteRunsRequest)(nil),            // 17: karasu.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),           // 18: karasu.v1.DeleteRunsResponse
-	(*SearchSettings)(nil),               // 19: karasu.v1.SearchSettings
-	(*Prediction)(nil),                   // 20: karasu.v1.Prediction
-	(*Weight)(nil),                       // 21: karasu.v1.Weight
-	(*Suggestion)(nil),                   // 22: karasu.v1.Suggestion
-	(*SearchStep)(nil),                   // 23: karasu.v1.SearchStep
-	(*SearchState)(nil),                  // 24: karasu.v1.SearchState
-	(*CloseCall)(nil),                    // 25: karasu.v1.CloseCall
-	(*WarmStart)(nil),                    // 26: karasu.v1.WarmStart
-	(*TrialSpending)(nil),                // 27: karasu.v1.TrialSpending
-	(*WorkCheck)(nil),                    // 28: karasu.v1.WorkCheck
-	(*StartSearchRequest)(nil),           // 29: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 30: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 31: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 32: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 33: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 34: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 35: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 36: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 37: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 38: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 39: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 40: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 41: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 42: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 43: karasu.v1.RecommendRequest
-	(*RecommendResponse)(nil),            // 44: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 45: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 46: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 47: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 48: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 49: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 50: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 51: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 52: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 53: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 54: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 55: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 56: karasu.v1.PreviewShareResponse
-	(*OmittedSize)(nil),                  // 57: karasu.v1.OmittedSize
-	(*SharedMethod)(nil),                 // 58: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 59: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 60: karasu.v1.ExactWorkload
-	(*Sources_Contributor)(nil),          // 61: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 62: karasu.v1.Sources.Omission
-	nil,                                  // 63: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 64: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 65: karasu.v1.ResourceMetrics
-	(*RunDoubt)(nil),                     // 66: karasu.v1.RunDoubt
-	(*WatchedFolder)(nil),                // 67: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 68: karasu.v1.Pricing
-	(Verdict)(0),                         // 69: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 70: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 71: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 72: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 73: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 74: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 75: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 76: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 77: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 78: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 79: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 80: karasu.v1.Refusal
-	(*Record)(nil),                       // 81: karasu.v1.Record
-	(*RunSummary)(nil),                   // 82: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 83: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 84: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 85: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 86: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 87: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 88: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 89: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 90: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 91: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 92: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 93: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 94: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 95: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 96: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 97: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 98: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 99: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 100: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 101: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 102: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 103: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 104: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 105: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 106: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 107: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 108: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 109: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 110: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 111: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 112: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 113: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 114: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 115: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 116: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 117: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 118: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 119: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 120: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 121: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 122: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 123: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 124: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 125: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 126: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 127: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 128: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 129: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 130: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 131: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 132: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 133: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 134: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 135: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 136: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 137: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 138: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 139: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 140: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 141: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 142: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 143: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 144: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 145: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 146: karasu.v1.BackupResponse
+	(AnswerAction)(0),                    // 4: karasu.v1.AnswerAction
+	(AnswerReason)(0),                    // 5: karasu.v1.AnswerReason
+	(*Workload)(nil),                     // 6: karasu.v1.Workload
+	(*Configuration)(nil),                // 7: karasu.v1.Configuration
+	(*Run)(nil),                          // 8: karasu.v1.Run
+	(*RunAllocation)(nil),                // 9: karasu.v1.RunAllocation
+	(*InterruptedAttempt)(nil),           // 10: karasu.v1.InterruptedAttempt
+	(*RunBilling)(nil),                   // 11: karasu.v1.RunBilling
+	(*StatusRequest)(nil),                // 12: karasu.v1.StatusRequest
+	(*StatusResponse)(nil),               // 13: karasu.v1.StatusResponse
+	(*ImportRunsRequest)(nil),            // 14: karasu.v1.ImportRunsRequest
+	(*ImportRunsResponse)(nil),           // 15: karasu.v1.ImportRunsResponse
+	(*RunCorrection)(nil),                // 16: karasu.v1.RunCorrection
+	(*ListRunsRequest)(nil),              // 17: karasu.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),             // 18: karasu.v1.ListRunsResponse
+	(*DeleteRunsRequest)(nil),            // 19: karasu.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),           // 20: karasu.v1.DeleteRunsResponse
+	(*SearchSettings)(nil),               // 21: karasu.v1.SearchSettings
+	(*Prediction)(nil),                   // 22: karasu.v1.Prediction
+	(*Weight)(nil),                       // 23: karasu.v1.Weight
+	(*Suggestion)(nil),                   // 24: karasu.v1.Suggestion
+	(*SearchStep)(nil),                   // 25: karasu.v1.SearchStep
+	(*SearchState)(nil),                  // 26: karasu.v1.SearchState
+	(*CloseCall)(nil),                    // 27: karasu.v1.CloseCall
+	(*WarmStart)(nil),                    // 28: karasu.v1.WarmStart
+	(*TrialSpending)(nil),                // 29: karasu.v1.TrialSpending
+	(*WorkCheck)(nil),                    // 30: karasu.v1.WorkCheck
+	(*StartSearchRequest)(nil),           // 31: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 32: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 33: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 34: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 35: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 36: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 37: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 38: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 39: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 40: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 41: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 42: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 43: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 44: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 45: karasu.v1.RecommendRequest
+	(*PresentScript)(nil),                // 46: karasu.v1.PresentScript
+	(*Answer)(nil),                       // 47: karasu.v1.Answer
+	(*RecommendResponse)(nil),            // 48: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 49: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 50: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 51: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 52: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 53: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 54: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 55: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 56: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 57: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 58: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 59: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 60: karasu.v1.PreviewShareResponse
+	(*OmittedSize)(nil),                  // 61: karasu.v1.OmittedSize
+	(*SharedMethod)(nil),                 // 62: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 63: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 64: karasu.v1.ExactWorkload
+	nil,                                  // 65: karasu.v1.PresentScript.ReplacementsEntry
+	(*Sources_Contributor)(nil),          // 66: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 67: karasu.v1.Sources.Omission
+	nil,                                  // 68: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 69: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 70: karasu.v1.ResourceMetrics
+	(*RunDoubt)(nil),                     // 71: karasu.v1.RunDoubt
+	(*WatchedFolder)(nil),                // 72: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 73: karasu.v1.Pricing
+	(Verdict)(0),                         // 74: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 75: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 76: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 77: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 78: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 79: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 80: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 81: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 82: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 83: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 84: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 85: karasu.v1.Refusal
+	(*Record)(nil),                       // 86: karasu.v1.Record
+	(*RunSummary)(nil),                   // 87: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 88: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 89: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 90: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 91: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 92: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 93: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 94: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 95: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 96: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 97: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 98: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 99: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 100: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 101: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 102: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 103: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 104: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 105: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 106: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 107: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 108: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 109: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 110: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 111: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 112: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 113: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 114: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 115: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 116: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 117: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 118: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 119: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 120: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 121: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 122: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 123: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 124: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 125: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 126: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 127: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 128: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 129: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 130: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 131: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 132: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 133: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 134: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 135: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 136: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 137: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 138: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 139: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 140: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 141: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 142: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 143: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 144: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 145: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 146: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 147: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 148: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 149: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 150: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 151: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	64,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
-	4,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
-	5,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
+	69,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	6,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
+	7,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	65,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
-	9,   // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	66,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
+	70,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	11,  // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
+	71,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
 	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
-	7,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
+	9,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
 	2,   // 9: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	67,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	6,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	8,   // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
-	14,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	6,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	6,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	6,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	4,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	5,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	68,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	5,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	69,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	20,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	21,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	20,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	20,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	20,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	6,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	19,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	23,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	20,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	21,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	22,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	23,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	5,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	70,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	20,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	71,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	26,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	27,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	20,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	72,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	28,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	73,  // 43: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	74,  // 44: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	25,  // 45: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 46: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	5,   // 47: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 48: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	5,   // 49: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	5,   // 50: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	5,   // 51: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	5,   // 52: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	5,   // 53: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	19,  // 54: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	6,   // 55: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	5,   // 56: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	24,  // 57: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	5,   // 58: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	22,  // 59: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	5,   // 60: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 61: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	66,  // 62: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 63: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	24,  // 64: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	20,  // 65: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	24,  // 66: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	6,   // 67: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	24,  // 68: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	24,  // 69: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	19,  // 70: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	5,   // 71: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	20,  // 72: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	21,  // 73: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	20,  // 74: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	20,  // 75: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	22,  // 76: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	75,  // 77: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	70,  // 78: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	5,   // 79: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	20,  // 80: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	76,  // 81: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	77,  // 82: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	20,  // 83: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	78,  // 84: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	45,  // 85: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	20,  // 86: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	71,  // 87: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	79,  // 88: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	72,  // 89: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	20,  // 90: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	73,  // 91: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	25,  // 92: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	5,   // 93: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	61,  // 94: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	62,  // 95: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	80,  // 96: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	47,  // 97: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	50,  // 98: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	81,  // 99: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	82,  // 100: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	83,  // 101: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	84,  // 102: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	85,  // 103: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	86,  // 104: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	87,  // 105: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	88,  // 106: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	89,  // 107: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	90,  // 108: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	54,  // 109: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	55,  // 110: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	53,  // 111: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	54,  // 112: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	63,  // 113: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	59,  // 114: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	58,  // 115: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	57,  // 116: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	60,  // 117: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	10,  // 118: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	12,  // 119: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	15,  // 120: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	17,  // 121: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	91,  // 122: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	92,  // 123: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	93,  // 124: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	94,  // 125: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	95,  // 126: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	29,  // 127: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	31,  // 128: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	33,  // 129: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	35,  // 130: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	37,  // 131: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	39,  // 132: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	41,  // 133: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	43,  // 134: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	96,  // 135: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	97,  // 136: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	98,  // 137: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	99,  // 138: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	100, // 139: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	101, // 140: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	102, // 141: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	103, // 142: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	104, // 143: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	105, // 144: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	106, // 145: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	107, // 146: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	46,  // 147: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	108, // 148: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	109, // 149: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	49,  // 150: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	110, // 151: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	111, // 152: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	112, // 153: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	113, // 154: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	114, // 155: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	52,  // 156: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	115, // 157: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	116, // 158: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	117, // 159: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	118, // 160: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	11,  // 161: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	13,  // 162: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	16,  // 163: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	18,  // 164: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	119, // 165: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	120, // 166: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	121, // 167: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	122, // 168: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	123, // 169: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	30,  // 170: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	32,  // 171: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	34,  // 172: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	36,  // 173: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	38,  // 174: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	40,  // 175: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	42,  // 176: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	44,  // 177: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	124, // 178: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	125, // 179: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	126, // 180: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	127, // 181: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	128, // 182: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	129, // 183: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	130, // 184: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	131, // 185: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	132, // 186: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	133, // 187: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	134, // 188: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	135, // 189: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	48,  // 190: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	136, // 191: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	137, // 192: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	51,  // 193: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	138, // 194: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	139, // 195: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	140, // 196: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	141, // 197: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	142, // 198: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	56,  // 199: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	143, // 200: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	144, // 201: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	145, // 202: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	146, // 203: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	161, // [161:204] is the sub-list for method output_type
-	118, // [118:161] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	72,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	8,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	10,  // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
+	16,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	8,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	8,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	8,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	6,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	7,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	73,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	7,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	74,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	22,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	23,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	22,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	22,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	22,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	8,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	21,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	25,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	22,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	23,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	24,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	25,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	7,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	75,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	22,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	76,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	28,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	29,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	22,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	77,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	30,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	47,  // 43: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
+	78,  // 44: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	79,  // 45: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	27,  // 46: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 47: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	7,   // 48: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 49: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	7,   // 50: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	7,   // 51: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	7,   // 52: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	7,   // 53: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	7,   // 54: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	21,  // 55: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	8,   // 56: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	7,   // 57: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	26,  // 58: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	7,   // 59: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	24,  // 60: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	7,   // 61: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 62: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	71,  // 63: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 64: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	26,  // 65: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	22,  // 66: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	26,  // 67: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	8,   // 68: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	46,  // 69: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
+	26,  // 70: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	26,  // 71: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	21,  // 72: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	7,   // 73: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	46,  // 74: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
+	7,   // 75: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
+	7,   // 76: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
+	65,  // 77: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
+	4,   // 78: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
+	22,  // 79: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
+	22,  // 80: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
+	5,   // 81: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
+	7,   // 82: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
+	47,  // 83: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
+	22,  // 84: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	23,  // 85: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	22,  // 86: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	22,  // 87: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	24,  // 88: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	80,  // 89: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	75,  // 90: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	7,   // 91: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	22,  // 92: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	81,  // 93: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	82,  // 94: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	22,  // 95: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	83,  // 96: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	49,  // 97: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	22,  // 98: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	76,  // 99: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	84,  // 100: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	77,  // 101: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	22,  // 102: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	78,  // 103: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	27,  // 104: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 105: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	66,  // 106: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	67,  // 107: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	85,  // 108: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	51,  // 109: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	54,  // 110: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	86,  // 111: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	87,  // 112: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	88,  // 113: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	89,  // 114: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	90,  // 115: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	91,  // 116: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	92,  // 117: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	93,  // 118: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	94,  // 119: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	95,  // 120: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	58,  // 121: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 122: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	57,  // 123: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	58,  // 124: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	68,  // 125: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	63,  // 126: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	62,  // 127: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	61,  // 128: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	64,  // 129: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	12,  // 130: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	14,  // 131: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	17,  // 132: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	19,  // 133: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	96,  // 134: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	97,  // 135: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	98,  // 136: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	99,  // 137: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	100, // 138: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	31,  // 139: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	33,  // 140: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	35,  // 141: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	37,  // 142: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	39,  // 143: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	41,  // 144: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	43,  // 145: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	45,  // 146: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	101, // 147: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	102, // 148: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	103, // 149: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	104, // 150: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	105, // 151: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	106, // 152: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	107, // 153: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	108, // 154: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	109, // 155: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	110, // 156: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	111, // 157: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	112, // 158: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	50,  // 159: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	113, // 160: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	114, // 161: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	53,  // 162: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	115, // 163: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	116, // 164: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	117, // 165: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	118, // 166: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	119, // 167: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	56,  // 168: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	120, // 169: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	121, // 170: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	122, // 171: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	123, // 172: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	13,  // 173: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	15,  // 174: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	18,  // 175: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	20,  // 176: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	124, // 177: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	125, // 178: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	126, // 179: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	127, // 180: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	128, // 181: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	32,  // 182: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	34,  // 183: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	36,  // 184: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	38,  // 185: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	40,  // 186: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	42,  // 187: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	44,  // 188: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	48,  // 189: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	129, // 190: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	130, // 191: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	131, // 192: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	132, // 193: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	133, // 194: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	134, // 195: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	135, // 196: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	136, // 197: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	137, // 198: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	138, // 199: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	139, // 200: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	140, // 201: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	52,  // 202: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	141, // 203: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	142, // 204: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	55,  // 205: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	143, // 206: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	144, // 207: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	145, // 208: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	146, // 209: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	147, // 210: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	60,  // 211: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	148, // 212: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	149, // 213: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	150, // 214: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	151, // 215: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	173, // [173:216] is the sub-list for method output_type
+	130, // [130:173] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -7616,14 +8121,15 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_api_proto_msgTypes[23].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[24].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[40].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[43].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[42].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[45].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   60,
+			NumEnums:      6,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

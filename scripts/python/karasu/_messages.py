@@ -96,20 +96,18 @@ class Recommendation:
 
     @property
     def best(self) -> Prediction:
-        """The first prediction. It can miss a target that no candidate meets.
+        """The size that karasu recommend --format prints. It can miss a target that no size meets.
 
-        A Slurm job without a search may have no predictions. This then describes its latest run.
-        While the job's runs are in doubt, this is the size that it has in production.
-        If it has none, this raises LookupError.
+        A job whose runs are in doubt, or whose logs give no advice, keeps its size.
+        This raises LookupError if the answer names no size.
         """
-        if not self.predictions and self.in_doubt:
-            raise LookupError(
-                "the job's runs are in doubt, and it has no size in production; "
-                "see karasu jobs confirm"
-            )
-        if not self.predictions and "latest" in self.raw:
-            return Prediction.from_json(self.raw["latest"])
-        return self.predictions[0]
+        answer = self.raw.get("answer", {})
+        best = answer.get("fixed") or answer.get("prediction")
+        if not best:
+            raise LookupError("no size can be recommended; karasu recommend says why")
+        if not self.runtime_known:
+            best = {"configuration": best["configuration"]}
+        return Prediction.from_json(best)
 
     @classmethod
     def from_json(cls, message: Message) -> Recommendation:

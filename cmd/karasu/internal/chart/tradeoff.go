@@ -82,6 +82,11 @@ func PrintTradeOff(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 
 // WriteTradeOffSVG draws a recommendation's Pareto front on logarithmic axes.
 func WriteTradeOffSVG(path, job string, r *karasuv1.RecommendResponse) error {
+	legend := "Pareto front"
+	if r.GetInDoubt() { // it has no front, so the picture shows what its runs suggest
+		r, legend = report.Suggesting(r), "suggested, but in doubt"
+		r.Front = r.GetPredictions()
+	}
 	t := tradeOffOf(r)
 	if t == nil {
 		return errors.New("--svg: there is no front to plot, because the job's runtime is unknown or no size is likely to meet the limits; omit --svg to see the answer")
@@ -93,7 +98,7 @@ func WriteTradeOffSVG(path, job string, r *karasuv1.RecommendResponse) error {
 	p := &figure{Plot: NewPlot(title, axisLabel(t.x), axisLabel(t.y))}
 	p.Add(Grid())
 	p.Legend.Top = true
-	p.points("Pareto front", t.front, draw.CircleGlyph{}, frontColor(), 3)
+	p.points(legend, t.front, draw.CircleGlyph{}, frontColor(), 3)
 	p.points("now", t.current, draw.RingGlyph{}, color.Gray{60}, 5.5)
 	labels, err := plotter.NewLabels(plotter.XYLabels{XYs: t.listed, Labels: t.names})
 	if err == nil {

@@ -77,7 +77,11 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	if err := c.label(a, settings); err != nil {
 		return err
 	}
-	res, err := c.ask(a, client, settings)
+	searched, err := c.searched(a)
+	if err != nil {
+		return err
+	}
+	res, err := c.ask(a, client, settings, searched)
 	if connect.CodeOf(err) == connect.CodeInvalidArgument && c.Job != "" {
 		return c.adviseOnRequest(a, err)
 	}
@@ -95,20 +99,17 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		}
 	}
 	if c.Definition != "" {
-		return c.printDefinition(a, client, settings, res.Msg, definition)
+		return c.printDefinition(a, client, settings, searched, res.Msg, definition)
 	}
 	if c.Format != "text" {
-		if err := c.checkSizeToKeep(a, res.Msg); err != nil {
-			return err
-		}
-		return c.printFormat(a, settings, res.Msg)
+		return c.printFormat(a, settings, searched, res.Msg)
 	}
-	c.noteOtherSize(a, res.Msg)
+	noteBesideText(a, searched, res.Msg)
 	measured := c.measuredGPUs(a, settings, report.Suggesting(res.Msg))
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
 		report.PrintComparison(w, settings, res.Msg, measured)
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)
-		if res.Msg.GetInDoubt() { // the rest would argue for a size
+		if isSetAside := len(res.Msg.GetSuggested()) > 0; isSetAside { // the rest would argue for a size
 			return
 		}
 		chart.PrintTradeOff(w, res.Msg)
@@ -134,9 +135,9 @@ func (c RecommendCmd) writeSVG(a *cmdutil.App, w *karasuv1.Workload, r *karasuv1
 	}
 	name, curve := cmp.Or(c.Job, c.Algorithm), r.GetScaling()
 	if curve == nil {
-		return chart.WriteTradeOffSVG(c.SVG, name, report.Suggesting(r))
+		return chart.WriteTradeOffSVG(c.SVG, name, r)
 	}
-	if r.GetNeverCompleted() || r.GetInDoubt() {
+	if !report.IsAsRanked(r.GetAnswer()) {
 		curve = chart.WithoutAnswer(curve)
 	}
 	infrastructure, err := newjob.InfrastructureOf(a, c.Job, w.GetInfrastructure())

@@ -14,13 +14,14 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
-	"github.com/karasu-project/karasu/node/runs/rationale"
+	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 // printDefinition prints the user's definition with the recommended size, or else unchanged.
-func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, text string) error {
+func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings, searched wrapper.Searched, r *karasuv1.RecommendResponse, text string) error {
+	r = sizeOnly(a, r)
 	own := cmp.Or(cmp.Or(r.GetCurrent(), r.GetLatest()).GetConfiguration().GetMachineType(), r.GetAnalysis().GetMachineType())
 	read, err := c.resize(a, text, own, nil)
 	if err != nil {
@@ -31,10 +32,7 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 	if _, executors := model.ParseExecutorShape(present); runsInExecutors && !executors {
 		read.Reason = cmp.Or(read.GetReason(), "the job's machine type is unknown; import its logs with --machine-type")
 	}
-	read.Reason = cmp.Or(mixedJob(r), whyNoSize(r), read.GetReason())
-	if r.GetInDoubt() {
-		read.Reason = cmp.Or(read.GetReason(), rationale.Doubtful.Clause())
-	}
+	read.Reason = cmp.Or(whyUnchanged(r), read.GetReason())
 	present = cmp.Or(present, own) // a pool or a variable does not state it
 	if read.GetReason() == "" && own != "" && own != present {
 		a.Note("the definition states %s, but the job runs on %s; check that it belongs to this job", report.Clean(present), report.Clean(own))
@@ -42,24 +40,19 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 	unpriced := read.GetPricing().GetUnknownReason()
 	if read.GetPricing() != nil && unpriced == "" {
 		settings.Pricing = read.GetPricing()
-		repriced, err := c.ask(a, client, settings)
+		repriced, err := c.ask(a, client, settings, searched)
 		if err != nil {
 			return err
 		}
-		r = repriced.Msg
+		r = sizeOnly(a, repriced.Msg)
 	}
-	searched, err := c.searched(a, r)
-	if err != nil {
-		return err
-	}
-	isReplaced := false
-	for read.GetReason() == "" && len(r.GetPredictions()) > 0 {
-		isReplaced = c.handOver(a, searched, r)
-		if reason := notAdvised(settings, r, read); reason != "" && !isReplaced {
+	for read.GetReason() == "" && report.SizeForScripts(r.GetAnswer()) != nil {
+		noteAnswer(a, searched, r)
+		if reason := notAdvised(r, read); reason != "" && !isExplained(searched, r) {
 			out = &karasuv1.ResizeDefinitionResponse{Definition: text, Reason: reason}
 			break
 		}
-		to := r.GetPredictions()[0].GetConfiguration()
+		to := report.SizeForScripts(r.GetAnswer())
 		if to.GetMachineType() == present {
 			to = &karasuv1.Configuration{ScaleOut: to.GetScaleOut()}
 		}
@@ -71,12 +64,13 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 		}
 		a.Note("considering only %s, because %s", report.Clean(present), report.Clean(out.GetReason()))
 		settings.MachineTypes = []string{present}
-		again, err := c.ask(a, client, settings)
+		again, err := c.ask(a, client, settings, searched)
 		if err != nil {
 			return err
 		}
-		r = again.Msg
+		r = sizeOnly(a, again.Msg)
 	}
+	isReplaced := read.GetReason() == "" && isExplained(searched, r)
 	advise := func(w *bytes.Buffer) {
 		switch {
 		case isReplaced:
@@ -90,30 +84,42 @@ func (c RecommendCmd) printDefinition(a *cmdutil.App, client karasuv1connect.Kar
 		return err
 	}
 	c.noteEdits(a, out)
-	if !isReplaced && keepsSize(settings, r) && statesOtherSize(read, ranOn(r)) {
+	if !isReplaced && keepsSize(r) && statesOtherSize(read, ranOn(r)) {
 		a.Note("the definition states %s, but the size to keep is %d; check which of them you intend", report.Counted(read.GetPresent().GetScaleOut(), "worker"), ranOn(r))
 	}
 	_, err = fmt.Fprint(a.Stdout, out.GetDefinition())
 	return err
 }
 
+// whyUnchanged returns why a definition keeps its own size whatever that is, or "".
+func whyUnchanged(r *karasuv1.RecommendResponse) string {
+	switch r.GetAnswer().GetReason() {
+	case karasuv1.AnswerReason_ANSWER_REASON_MIXED_JOB:
+		return r.GetAnalysis().GetAdvice().GetReason().GetText()
+	case karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT, karasuv1.AnswerReason_ANSWER_REASON_NEVER_COMPLETED, karasuv1.AnswerReason_ANSWER_REASON_OUTGROWN:
+		return report.WhyNotAsRanked(r)
+	default:
+		return ""
+	}
+}
+
 // notAdvised returns why writing the recommended size into a definition would not follow the
 // advice, or "". That size is relative to the job's runs, which may differ from the definition.
-func notAdvised(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, read *karasuv1.ResizeDefinitionResponse) string {
-	if keepsSize(settings, r) {
+func notAdvised(r *karasuv1.RecommendResponse, read *karasuv1.ResizeDefinitionResponse) string {
+	if keepsSize(r) {
 		return "no other size is advised"
 	}
 	ran := ranOn(r)
-	to := r.GetPredictions()[0].GetConfiguration().GetScaleOut()
+	to := report.SizeForScripts(r.GetAnswer()).GetScaleOut()
 	if grows := ran > 0 && to >= ran; grows && read.GetSizeIsCeiling() && to <= read.GetPresent().GetScaleOut() {
 		return "its maximum already allows the advised size"
 	}
 	return ""
 }
 
-func keepsSize(settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) bool {
+func keepsSize(r *karasuv1.RecommendResponse) bool {
 	j := r.GetAnalysis()
-	return report.KeepsCurrent(settings, r) || j != nil && !platform.ResizesJob(j)
+	return report.Keeps(r.GetAnswer()) || j != nil && !platform.ResizesJob(j)
 }
 
 // ranOn returns the job's present number of workers; 0 is unknown.

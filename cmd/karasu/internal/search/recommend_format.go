@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
@@ -21,17 +22,12 @@ import (
 )
 
 // ask requests a recommendation that the format can express, unless the user chose the candidates.
-func (c RecommendCmd) ask(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings) (res *connect.Response[karasuv1.RecommendResponse], err error) {
-	request := &karasuv1.RecommendRequest{Settings: settings, Current: c.current(), Verdicts: c.Explain}
-	if searched, err := a.Searched(c.Job); c.Job != "" && err == nil { // a format reports the error
-		request.UnavailableMachineTypes = a.Spool().UnreachableTypes(a.Ctx, searched, c.Job, a.Getenv)
+func (c RecommendCmd) ask(a *cmdutil.App, client karasuv1connect.KarasuServiceClient, settings *karasuv1.SearchSettings, searched wrapper.Searched) (*connect.Response[karasuv1.RecommendResponse], error) {
+	request := &karasuv1.RecommendRequest{
+		Settings: settings, Current: c.current(), Verdicts: c.Explain,
+		Script: searched.Script(), UnavailableMachineTypes: a.Spool().UnreachableTypes(a.Ctx, searched, c.Job, a.Getenv),
 	}
-	res, err = client.Recommend(a.Ctx, connect.NewRequest(request))
-	defer func() {
-		if res != nil && c.Format != "text" {
-			sizeOnly(a, res.Msg)
-		}
-	}()
+	res, err := client.Recommend(a.Ctx, connect.NewRequest(request))
 	if err != nil || len(settings.GetMachineTypes())+len(settings.GetConfigurations()) > 0 {
 		return res, err
 	}
@@ -44,75 +40,46 @@ func (c RecommendCmd) ask(a *cmdutil.App, client karasuv1connect.KarasuServiceCl
 	return client.Recommend(a.Ctx, connect.NewRequest(request))
 }
 
-// sizeOnly replaces advice to release idle workers by the best plain size. Scripts apply a format
-// unattended, and cannot check the prerequisites of autoscaling.
-func sizeOnly(a *cmdutil.App, r *karasuv1.RecommendResponse) {
-	j := r.GetAnalysis()
-	advice := j.GetAdvice()
-	if action := advice.GetAction(); action != report.ActionAutoscale && action != report.ActionIdleTimeout {
-		return
+// sizeOnly returns an answer as a format shows it, which is without advice to release idle workers.
+func sizeOnly(a *cmdutil.App, r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
+	if r.GetAnswer().GetFixed() == nil {
+		return r
 	}
-	a.Note("a format sets only the size; karasu analyze --job shows a larger saving: %s", report.AdviceHeadline(j))
-	if j.Advice = advice.GetAlternative(); j.GetAdvice() == nil {
-		j.Advice = &karasuv1.SizingAdvice{Action: report.ActionKeep, Proposed: advice.GetProposed(), SizeSettings: advice.GetSizeSettings()}
-	}
-	to := j.GetAdvice().GetProposed()
-	r.Predictions, r.Backtest = []*karasuv1.Prediction{{Configuration: &karasuv1.Configuration{MachineType: to.GetMachineType(), ScaleOut: to.GetScaleOut()}}}, j.GetAdvice().GetBacktest()
+	a.Note("a format sets only the size; karasu analyze --job shows a larger saving: %s", report.AdviceHeadline(r.GetAnalysis()))
+	shown := proto.CloneOf(r)
+	shown.Analysis = report.SizeOnly(r.GetAnalysis())
+	return shown
 }
 
-// mixedJob returns why no size may be applied if the job mixes programs or workloads: even the latest size may be another's.
-func mixedJob(r *karasuv1.RecommendResponse) string {
-	if f := r.GetAnalysis().GetAdvice().GetReason(); f.GetKind() == string(report.FindingMixedJob) || f.GetKind() == string(report.FindingTwoWorkloads) {
-		return f.GetText()
+// errNoSize explains an answer that names no size.
+func (c RecommendCmd) errNoSize(r *karasuv1.RecommendResponse) error {
+	switch why := report.WhyNotAsRanked(r); r.GetAnswer().GetReason() {
+	case karasuv1.AnswerReason_ANSWER_REASON_MIXED_JOB:
+		return errors.New(r.GetAnalysis().GetAdvice().GetReason().GetText())
+	case karasuv1.AnswerReason_ANSWER_REASON_OUTGROWN:
+		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", why)
+	case karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT:
+		return fmt.Errorf("no size is printed, because %s and it has none in production; if they are right: %s", why, report.ConfirmCommand(c.Job))
+	default:
+		return errors.New("there is no size to recommend")
 	}
-	return ""
-}
-
-// whyNoSize returns why a study's answer names no size, or "". Its ranking is then only that of a typical program.
-func whyNoSize(r *karasuv1.RecommendResponse) string {
-	if r.GetScaling() != nil && r.GetNeverCompleted() {
-		return "no run of the job has completed"
-	}
-	return ""
-}
-
-// keepSize replaces an answer that names no size by the job's own, since a script still needs one.
-func (c RecommendCmd) keepSize(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse) error {
-	latest, err := newjob.LatestRun(a, c.Job)
-	if err != nil {
-		return err
-	}
-	size, source := latest.GetConfiguration(), "of its latest run"
-	if own, isKnown := searched.OwnSize(); isKnown { // the latest run may have been a trial
-		size, source = wire.FromConfiguration(own), "in its script"
-	}
-	a.Note("warning: %s, so this is the size %s; read its logs before you pay for another size", whyNoSize(r), source)
-	r.Predictions = []*karasuv1.Prediction{{Configuration: size}}
-	return nil
 }
 
 // printFormat prints the settings for a platform. The recommendation itself, with its
 // warnings, goes to standard error.
-func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse) error {
-	if reason := mixedJob(r); reason != "" {
-		return errors.New(reason)
-	}
-	if report.IsOnlyMeasured(r) {
-		// Scripts fail on a variable that is unset, so the variables describe the latest run.
-		if lacksSize := len(r.GetPredictions()) == 0; lacksSize && c.Format == "env" && r.GetLatest() != nil {
-			a.Note("warning: these variables describe the job's latest run, and are no advice")
-			r.Predictions = []*karasuv1.Prediction{r.GetLatest()}
-		}
-		// Even its node and partition may have been edited since the latest run, so sbatch gets no option at all.
-		if c.Format == "sbatch" || len(r.GetPredictions()) == 0 {
-			return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
-		}
+func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSettings, searched wrapper.Searched, r *karasuv1.RecommendResponse) error {
+	r = sizeOnly(a, r)
+	hasSize := report.SizeForScripts(r.GetAnswer()) != nil
+	switch describesLatestRun := len(r.GetPredictions()) == 0; {
+	case !report.IsOnlyMeasured(r) && !hasSize:
+		return c.errNoSize(r)
+	case !report.IsOnlyMeasured(r):
+	case describesLatestRun && hasSize && c.Format == "env": // scripts fail on a variable that is unset
+		a.Note("warning: these variables describe the job's latest run, and are no advice")
+	case describesLatestRun, c.Format == "sbatch": // even its node and partition may have been edited since the latest run
+		return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
 	}
 	machines, err := a.Catalog("")
-	if err != nil {
-		return err
-	}
-	searched, err := c.searched(a, r)
 	if err != nil {
 		return err
 	}
@@ -120,15 +87,13 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	if err != nil {
 		return err
 	}
-	isReplaced := c.handOver(a, searched, r)
-	if cause := r.GetFirstOutgrown(); cause != "" && !isReplaced {
-		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", report.Clean(cause))
-	}
-	if !isReplaced && whyNoSize(r) != "" {
-		if err := c.keepSize(a, searched, r); err != nil {
-			return err
+	noteAnswer(a, searched, r)
+	if r.GetAnswer().GetReason() == karasuv1.AnswerReason_ANSWER_REASON_NEVER_COMPLETED {
+		source := "of its latest run"
+		if r.GetAnswer().GetIsInScript() {
+			source = "in its script"
 		}
-		isReplaced = true
+		a.Note("warning: %s, so this is the size %s; read its logs before you pay for another size", report.WhyNotAsRanked(r), source)
 	}
 	plan, err := platform.NewPlan(r, machines)
 	if err != nil {
@@ -155,7 +120,7 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		return err
 	}
 	advise := func(w *bytes.Buffer) {
-		if !isReplaced {
+		if !isExplained(searched, r) {
 			report.PrintRecommendation(w, settings, r)
 		}
 	}
@@ -172,6 +137,18 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	}
 	_, err = fmt.Fprintln(a.Stdout, text)
 	return err
+}
+
+// isExplained reports whether the notes of a format have said why an answer departs from the ranking, which it then omits.
+func isExplained(searched wrapper.Searched, r *karasuv1.RecommendResponse) bool {
+	switch r.GetAnswer().GetReason() {
+	case karasuv1.AnswerReason_ANSWER_REASON_UNAVAILABLE, karasuv1.AnswerReason_ANSWER_REASON_ONLY_MEASURED:
+		return false
+	case karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT:
+		return searched.IsKnown()
+	default:
+		return !report.IsAsRanked(r.GetAnswer())
+	}
 }
 
 // sizeAsTrials makes a plan use the options and variables with which a job's trials were sized on Slurm.
@@ -222,7 +199,7 @@ func printPlatformNotes(w *bytes.Buffer, workload *karasuv1.Workload, r *karasuv
 		return
 	}
 	plan.Infrastructure = workload.GetInfrastructure()
-	first := r.GetPredictions()[0].GetConfiguration()
+	first := report.SizeForScripts(r.GetAnswer())
 	if _, isShape := model.ParseExecutorShape(first.GetMachineType()); isShape {
 		text, err := plan.Format(platform.NativeFormat(plan.Infrastructure))
 		if err != nil {

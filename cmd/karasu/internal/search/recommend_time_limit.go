@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -24,8 +23,8 @@ const (
 
 // withTimeLimit adds a longer --time to the options of a slower size, unless the curve of the job's search has done so.
 func (c RecommendCmd) withTimeLimit(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.RecommendResponse, options string) (string, error) {
-	first := cmp.Or(r.GetPredictions()...)
-	if r.GetJobModel() == nil || first.GetRuntimeHighSeconds() == 0 || options == "" {
+	first := r.GetAnswer().GetPrediction()
+	if isExplained(searched, r) || r.GetJobModel() == nil || first.GetRuntimeHighSeconds() == 0 || options == "" {
 		return options, nil
 	}
 	listed, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: c.Job, Limit: latestRuns})

@@ -113,7 +113,7 @@ func (c searchNextCmd) format(a *cmdutil.App, next *karasuv1.Suggestion) (string
 	if err != nil {
 		return "", err
 	}
-	plan, err := platform.NewPlan(&karasuv1.RecommendResponse{Predictions: []*karasuv1.Prediction{next.GetPrediction()}}, machines)
+	plan, err := platform.NewPlan(&karasuv1.RecommendResponse{Answer: &karasuv1.Answer{Prediction: next.GetPrediction()}}, machines)
 	if err != nil {
 		return "", err
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/runs/doubt"
-	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -19,12 +18,16 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 	hasResult := failure == nil && r.Signal == nil && r.Best != nil
 	switch {
 	case hasResult && r.IsOutputIncomplete:
-		return runner.Close(a.Ctx, r, c.productionSize(a, *r).Size, trials.LastDidNotComplete)
+		handed, _ := c.productionSize(a, *r) // the best size completes the output too
+		return runner.Close(a.Ctx, r, handed.Size, trials.LastDidNotComplete)
 	case r.IsOutputIncomplete:
 		a.Note("%v, because %s", trials.ErrIncompleteOutput, trials.LastDidNotComplete)
 	case hasResult && r.LastRanOn != nil && r.State.GetInDoubt():
 		// That trial may have crashed unseen, whereas the size that the job keeps is known to work.
-		kept := c.productionSize(a, *r)
+		kept, err := c.productionSize(a, *r)
+		if err != nil {
+			return err
+		}
 		if size := cmp.Or(kept.Size, farSlowerSize(r.State, r.LastRanOn)); kept.IsInDoubt() && size != nil && !proto.Equal(size, r.LastRanOn) {
 			r.IsOutputIncomplete = true
 			return runner.Close(a.Ctx, r, size, trials.LastIsInDoubt)
@@ -54,11 +57,4 @@ func farSlowerSize(s *karasuv1.SearchState, other *karasuv1.Configuration) (slow
 		return nil
 	}
 	return slowest
-}
-
-// productionSize returns what production gets after a search with a result. Its size is nil if it gets none.
-func (c searchRunCmd) productionSize(a *cmdutil.App, r trials.Result) wrapper.Handover {
-	addProduction(a, r.State)
-	tuning, _ := tuningOf(a, c.Job) // most jobs have none yet
-	return r.Launcher.Searched().After(tuning).HandOver(r.Best.GetRun().GetConfiguration(), r.State, r.State.GetDoubts())
 }

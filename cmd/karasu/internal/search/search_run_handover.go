@@ -33,7 +33,7 @@ func (c searchRunCmd) saveRuntimes(a *cmdutil.App, r *trials.Result) error {
 		return nil
 	}
 	ctx := context.WithoutCancel(a.Ctx) // production may also follow an interrupted search
-	addProduction(a, r.State)
+	addRequest(a, r.State)
 	timed, err := r.Launcher.WithRuntimes(ctx, r.State)
 	if err != nil {
 		return err
@@ -45,19 +45,25 @@ func (c searchRunCmd) saveRuntimes(a *cmdutil.App, r *trials.Result) error {
 	return c.logbook.SaveSizing(ctx, timed)
 }
 
-// addProduction completes a search with the daemon's decision on its job, unless it has that. The result is worth printing without it.
-func addProduction(a *cmdutil.App, state *karasuv1.SearchState) {
-	if state.GetProduction() != nil || state.GetRequest() != nil {
-		return
-	}
+// addRequest completes a search with the advice on its job's request. The runtimes are worth saving without it.
+func addRequest(a *cmdutil.App, state *karasuv1.SearchState) {
 	res, _ := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: state.GetSettings().GetWorkload().GetJob()})
-	state.Production, state.Request = res.GetState().GetProduction(), res.GetState().GetRequest()
+	state.Request = res.GetState().GetRequest()
+}
+
+// productionSize asks the daemon what production gets after a search, and adds that to its state. The size is nil if it gets none.
+func (c searchRunCmd) productionSize(a *cmdutil.App, r trials.Result) (wrapper.Handover, error) {
+	searched := r.Launcher.Searched()
+	res, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job, Script: searched.Script()})
+	decided := res.GetState()
+	r.State.Answer, r.State.Production, r.State.Request = decided.GetAnswer(), decided.GetProduction(), decided.GetRequest()
+	return searched.Explain(decided.GetAnswer()), err
 }
 
 // handOver adds what production gets of the best size.
-func (out *conclusion) handOver(launcher *wrapper.Launcher, searched wrapper.Searched, best *karasuv1.Configuration, r trials.Result) {
+func (out *conclusion) handOver(launcher *wrapper.Launcher, handed wrapper.Handover, r trials.Result) {
 	state := r.State
-	out.handed = searched.HandOver(best, state, state.GetDoubts())
+	out.handed = handed
 	out.Applied = report.Configuration(out.handed.Size)
 	if out.handed.Objection != "" {
 		return
