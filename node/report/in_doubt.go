@@ -17,14 +17,19 @@ func IsInDoubt(j *karasuv1.JobAnalysis) bool {
 	return FindingKind(j.GetAdvice().GetReason().GetKind()) == FindingInDoubt
 }
 
-// InDoubtHeadline says what a job in doubt keeps, and what its runs suggest. Either size may be nil.
-func InDoubtHeadline(kept, suggested *karasuv1.Configuration) string {
-	text := "No size is recommended"
-	if kept != nil {
-		text = "Keep " + Configuration(kept)
+// InDoubtHeadline says which size a job in doubt gets, and what its runs suggest. Either may be nil.
+func InDoubtHeadline(kept *karasuv1.ProductionSize, suggested *karasuv1.Configuration) string {
+	size, origin, because := ProductionConfiguration(kept), rationale.Origin(kept.GetOrigin()), rationale.Doubtful.Clause()
+	var text string
+	switch {
+	case size == nil:
+		text = fmt.Sprintf("No size is recommended, because %s.", because)
+	case origin.IsInterim():
+		text = fmt.Sprintf("Use %s for now, although %s. That is %s.", Configuration(size), because, origin)
+	default:
+		text = fmt.Sprintf("Keep %s, because %s.", Configuration(size), because)
 	}
-	text += ", because " + rationale.Doubtful.Clause() + "."
-	if suggested != nil && !proto.Equal(suggested, kept) {
+	if suggested != nil && !proto.Equal(suggested, size) {
 		text += " They suggest " + Configuration(suggested) + "."
 	}
 	return Clean(text)
@@ -53,7 +58,7 @@ func Suggesting(r *karasuv1.RecommendResponse) *karasuv1.RecommendResponse {
 
 // printInDoubt prints the size that a job keeps, and then its measurements.
 func printInDoubt(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasuv1.RecommendResponse, measured []*karasuv1.Prediction) {
-	fmt.Fprintln(w, InDoubtHeadline(SizeForScripts(r.GetAnswer()), r.GetAnswer().GetSuggested()))
+	fmt.Fprintln(w, InDoubtHeadline(r.GetProduction(), r.GetAnswer().GetSuggested()))
 	printRemarks(w, slices.Concat(r.GetCaveats(), r.GetNotes()))
 	fmt.Fprintln(w)
 	switch shown := Suggesting(r); {

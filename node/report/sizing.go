@@ -93,7 +93,7 @@ func AdviceLabel(j *karasuv1.JobAnalysis) string {
 // AdviceHeadline states a job's advice in one sentence.
 func AdviceHeadline(j *karasuv1.JobAnalysis) string {
 	if IsInDoubt(j) {
-		return InDoubtHeadline(ProductionConfiguration(j.GetProduction()), SizeOfPoint(j.GetSuggested()))
+		return InDoubtHeadline(j.GetProduction(), SizeOfPoint(j.GetSuggested()))
 	}
 	hasMoved := j.GetProduction().GetScaleOut() == j.GetScaleOut()
 	if text := fallbackHeadline(j.GetProduction()); text != "" && !hasMoved && !ProposesChange(j) {

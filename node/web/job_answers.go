@@ -77,7 +77,7 @@ func (v *jobView) Headline() string {
 	if !report.IsInDoubt(v.JobAnalysis) {
 		return prose(report.AdviceHeadline(v.JobAnalysis))
 	}
-	return prose(report.InDoubtHeadline(report.ProductionConfiguration(v.GetProduction()), nil))
+	return prose(report.InDoubtHeadline(v.GetProduction(), nil))
 }
 
 // HasInput reports whether the job's runs have input sizes, so that it can be planned for another.

@@ -16,8 +16,18 @@ type Baseline struct {
 	Size *karasuv1.Configuration
 	// FromSearch is true if the job's search has chosen the size. AwaitsSearch is true if it would have, but for an objection.
 	FromSearch, AwaitsSearch bool
+	// IsInterim is true if the size is that of [Interim].
+	IsInterim bool
 	// EnlargedForSeconds is the [Search.TargetSeconds] for which the size replaces a result that would be late, or 0.
 	EnlargedForSeconds float64
+}
+
+// Settled returns the size unless it is an interim one. That shows nothing about the job, even after runs on it.
+func (b Baseline) Settled() *karasuv1.Configuration {
+	if b.IsInterim {
+		return nil
+	}
+	return b.Size
 }
 
 // Facts are all that a decision depends on. Any size may be nil.
@@ -31,6 +41,8 @@ type Facts struct {
 	Own *karasuv1.Configuration
 	// LargestTrial is the largest size on which a trial has completed, and Imported the size of the job's imported runs.
 	LargestTrial, Imported *karasuv1.Configuration
+	// Interim has no size unless the job is in doubt. It and Imported are read only if a decision without them has no settled size.
+	Interim Decision
 	// Possible are the sizes that the job's command can request, and PossibleBefore those of its previous run. nil is all.
 	Possible, PossibleBefore *karasuv1.PossibleSizes
 	Events
@@ -66,8 +78,7 @@ type Search struct {
 type Decision struct {
 	Baseline
 	Origin rationale.Origin
-	// Objection is why the job should not get its search's result. Only a job without any other size gets it all the same,
-	// and not if it is in doubt.
+	// Objection is why the job should not get its search's result. A job without any other size may get it all the same.
 	Objection rationale.Objection
 }
 
@@ -87,27 +98,34 @@ func Decide(f Facts) Decision {
 		size, origin := f.Fallback()
 		return Decision{Baseline{Size: size}, origin, rationale.Lost}
 
-	// 3. A job in production keeps its baseline, unless its search has news for it, to which there is no objection.
+	// 3. A job in doubt without a size of its own gets that of its imported runs in production, or else an interim one.
+	case f.Interim.Size != nil && present.Settled() == nil && f.Own == nil:
+		if f.Imported != nil {
+			return Decision{Baseline{Size: f.Imported, AwaitsSearch: f.Search != nil}, rationale.Imported, objection}
+		}
+		return f.Interim
+
+	// 4. A job in production keeps its baseline, unless its search has news for it, to which there is no objection.
 	case !f.starts() && (objection != rationale.None || !f.followsSearch()):
 		if present.FromSearch {
 			present.Size = nearestPossible(present.Size, f.Possible)
 		}
 		return Decision{present, f.originOfKept(present), objection}
 
-	// 4. After an objection, a job starts on its own size, if it has one.
+	// 5. After an objection, a job starts on its own size, if it has one.
 	case objection != rationale.None && f.Own != nil:
 		return Decision{Baseline{Size: f.Own, AwaitsSearch: objection != rationale.Uncompared}, rationale.Own, objection}
 
-	// 5. Otherwise, a job in doubt has no size, since any of its trials may be the false one.
+	// 6. A job in doubt never gets its search's result as such, since that trial may be the false one.
 	case objection == rationale.Doubtful:
-		return Decision{Baseline{Size: present.Size, AwaitsSearch: true}, rationale.Own, objection}
+		return Decision{Baseline{Size: present.Settled(), AwaitsSearch: true}, rationale.Own, objection}
 
-	// 6. It gets its search's result, or the nearest size that is possible and in time.
+	// 7. Any other gets its search's result, or the nearest size that is possible and in time.
 	case f.Search != nil && f.Search.Result != nil:
 		baseline, origin := f.fromResult()
 		return Decision{baseline, origin, objection}
 
-	// 7. Without a result, it gets its own size, its imported size or its largest trial.
+	// 8. Without a result, it gets its own size, its imported size or its largest trial.
 	case present.Size != nil:
 		return Decision{present, rationale.Own, objection}
 	case f.Imported != nil:

@@ -17,11 +17,14 @@ import (
 // Standing is all that an answer must know of a job beside its runs. Its zero value lets every proposal stand.
 type Standing struct {
 	Doubts []*karasuv1.Doubt
-	// Present is the job's baseline in production, and Own the size that it has without its search. Usual is that of its
+	// Present is the job's settled baseline in production, and Own the size that it has without its search. Usual is that of its
 	// search's baseline or of its imported runs. Any may be nil.
 	Present, Own, Usual *karasuv1.Configuration
 	// Kept is the size that a doubt would leave the job on. It has none if the job has neither a baseline nor a search.
 	Kept Decision
+	// Completed and TargetSeconds are as for [Interim].
+	Completed     []Completed
+	TargetSeconds float64
 
 	// Next is the decision for the job's next karasu run. It has no size unless the job's search has a result.
 	Next Decision
@@ -117,15 +120,19 @@ func (s Standing) keep(d Decision, inScript *karasuv1.Configuration) rationale.R
 // inDoubt reports whether the job's doubts decide a proposal, and returns the size that the job then keeps.
 func (s Standing) inDoubt(p rationale.Proposal, inScript *karasuv1.Configuration) (kept Decision, _ bool) {
 	other := cmp.Or(p.Stated, s.Usual)
-	if !rationale.InDoubt(s.Doubts, rationale.Move{Own: cmp.Or(s.Present, inScript, s.Own, other), Named: p.Size, Goal: p.Goal}) {
+	move := rationale.Move{Own: cmp.Or(s.Present, inScript, s.Own, other), Named: p.Size, Goal: p.Goal}
+	if !rationale.InDoubt(s.Doubts, move) {
 		return kept, false
 	}
 	kept = s.Kept
-	switch {
-	case kept.Size == nil && inScript != nil:
-		kept.Size, kept.Origin = inScript, rationale.Own
-	case kept.Size == nil:
-		kept.Size, kept.Origin = other, rationale.Kept
+	switch lacksSize := kept.Settled() == nil; {
+	case lacksSize && inScript != nil:
+		kept = Decision{Baseline{Size: inScript}, rationale.Own, kept.Objection}
+	case lacksSize && other != nil:
+		kept = Decision{Baseline{Size: other}, rationale.Kept, kept.Objection}
+	case lacksSize && (kept.Size == nil || p.TargetSeconds > 0): // otherwise, it is the size that karasu run has chosen
+		move.Named = cmp.Or(s.Result, p.Size)
+		kept = Interim(s.Doubts, move, s.Completed, cmp.Or(p.TargetSeconds, s.TargetSeconds))
 	case kept.Origin.FollowsSearch(): // the doubts allow its search's result, but not the answer to this question
 		kept.Origin = rationale.Kept
 	}

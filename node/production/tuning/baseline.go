@@ -29,6 +29,7 @@ type change struct {
 
 func (l *ledger) baseline() handover.Baseline {
 	b := handover.Baseline{Size: l.status.GetBaseline(), FromSearch: l.state.GetBaselineFromSearch(), AwaitsSearch: l.state.GetAwaitsSearch()}
+	b.IsInterim = l.state.GetBaselineIsInterim()
 	if b.FromSearch {
 		b.EnlargedForSeconds = l.state.GetEnlargedForSeconds()
 	}
@@ -43,7 +44,7 @@ func (l *ledger) setBaseline(d handover.Decision) {
 	if len(l.status.GetHistory()) > 0 && replacesSize && !proto.Equal(l.status.GetBaseline(), d.Size) {
 		l.state.Generation++
 	}
-	l.status.Baseline = d.Size
+	l.status.Baseline, l.state.BaselineIsInterim = d.Size, d.IsInterim
 	l.state.BaselineFromSearch, l.state.AwaitsSearch, l.state.EnlargedForSeconds = d.FromSearch, d.AwaitsSearch, d.EnlargedForSeconds
 }
 
@@ -51,22 +52,21 @@ func (l *ledger) setBaseline(d handover.Decision) {
 func (l *ledger) correctBaseline(size *karasuv1.Configuration) { l.status.Baseline = size }
 
 // chooseBaseline decides for the run of a request, whose settings and target must already be stored.
-func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, f handover.Facts) (err error) {
+func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, f handover.Facts) error {
 	if f.NeedsSearch() {
 		if err := l.addSearch(ctx, r, &f); err != nil {
 			return err
 		}
 	}
-	d := handover.Decide(f)
-	if d.Size == nil && d.Objection != rationale.Doubtful { // the imported size takes time to find, so it is computed last
-		if f.Imported, err = l.importedSize(ctx, r); err != nil {
-			return err
-		}
-		d = handover.Decide(f)
+	d, err := l.decideBaseline(ctx, r, &f)
+	if err != nil {
+		return err
 	}
 	switch {
 	case d.Origin == rationale.Own && (d.AwaitsSearch && d.Objection != rationale.None || d.Objection == rationale.Uncompared):
 		l.remark = d.Objection.Clause() + ", so it keeps its own size"
+	case d.Origin.IsInterim():
+		l.remark = d.Objection.Clause() + " and it has no size of its own, so it gets " + string(d.Origin) + "; karasu jobs show has the doubt, and --baseline sets another size"
 	case d.Origin == rationale.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"
 	}
@@ -74,7 +74,23 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 	return nil
 }
 
-// facts omits the job's search and its imported size, which take time to evaluate.
+// decideBaseline completes the facts with the job's imported and interim sizes, if it needs one. They take time to find.
+func (l *ledger) decideBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, f *handover.Facts) (_ handover.Decision, err error) {
+	d := handover.Decide(*f)
+	if d.Settled() != nil {
+		return d, nil
+	}
+	if f.Interim, err = l.interimSize(ctx, r, *f); err != nil {
+		return d, err
+	}
+	// The last row of a doubted benchmark may be the false one, and the runs on an interim size are not imported.
+	if _, isHistory := jobs.SizeInProduction(l.comparableRuns()); !f.Present.IsInterim && (isHistory || f.Interim.Size == nil) {
+		f.Imported, err = l.importedSize(ctx, r)
+	}
+	return handover.Decide(*f), err
+}
+
+// facts omits the job's search and the sizes of [ledger.decideBaseline], which take time to evaluate.
 func (l *ledger) facts(r *karasuv1.BeginRunRequest, c change) handover.Facts {
 	f := handover.Facts{
 		Present: l.baseline(), Requested: c.size, IsStated: l.statesSize(), Own: l.ownSize(),

@@ -23,7 +23,7 @@ func (s *Service) doubtsOf(ctx context.Context, job string) ([]*karasuv1.Doubt, 
 // isInDoubt reports whether a doubt keeps tuning from moving the job.
 func (l *ledger) isInDoubt(ctx context.Context) (bool, error) {
 	doubts, err := l.doubtsOf(ctx, l.status.GetJob())
-	return rationale.InDoubt(doubts, rationale.Move{Own: l.status.GetBaseline()}), err
+	return rationale.InDoubt(doubts, rationale.Move{Own: l.baseline().Settled()}), err
 }
 
 // recentRuns covers a weekly peak twice.

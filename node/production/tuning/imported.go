@@ -6,7 +6,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/sizing/history"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
@@ -45,12 +44,6 @@ func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) 
 	}
 	if r.GetTakesOnlyNodes() && allocation.CountsDerivedParts(latest.Allocation, latest.Configuration.MachineType) {
 		return nil, nil
-	}
-	// The last row of a doubted benchmark may be the false one.
-	if _, isHistory := jobs.SizeInProduction(l.comparableRuns()); !isHistory {
-		if isInDoubt, err := l.isInDoubt(ctx); isInDoubt || err != nil {
-			return nil, err
-		}
 	}
 	return l.importedBaseline(ctx, latest)
 }

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -43,6 +44,9 @@ func (l *ledger) expect(ctx context.Context, withReasons bool) (_ handover.Decis
 	if !d.Origin.FollowsSearch() { // the search has stated only what becomes of its result
 		f.Possible = f.PossibleBefore
 		d = handover.Decide(f)
+	}
+	if err == nil && d.Objection == rationale.Doubtful {
+		d, err = l.decideBaseline(ctx, r, &f)
 	}
 	return d, f, err
 }

@@ -48,7 +48,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	if f.Present.Size == nil {
 		f.Own = cmp.Or(f.Own, l.sizeBeforeSearch(result), uncompared)
 	}
-	compared := cmp.Or(f.Requested, f.Present.Size, f.Own)
+	compared := cmp.Or(f.Requested, f.Present.Settled(), f.Own)
 	// A baseline on another machine type than the result is no fallback, but a job in doubt has nothing else.
 	named, isStudy := l.terms.GetBaseline(), searched.GetMinEfficiency() > 0
 	inDoubt := rationale.InDoubt(doubts, rationale.Move{Own: cmp.Or(compared, named), Named: result, Goal: rationale.GoalOfSearch(searched)})
@@ -62,10 +62,7 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	if mayTakeResult := f.HasOnlyDefault || f.Present.AwaitsSearch; mayTakeResult && l.hasResizedScript(result) {
 		f.Search.Objection = cmp.Or(f.Search.Objection, rationale.Resized)
 	}
-	if len(l.status.GetHistory()) > 0 {
-		r = l.withStoredGoal(r)
-	}
-	if target := targetForTrials(r, searched); target != searched.GetTargetSeconds() {
+	if target := l.targetOf(r, searched); target != searched.GetTargetSeconds() {
 		f.Search.TargetSeconds, f.Search.Measured = target, measuredSizes(r, measurements(state), result)
 	}
 	return nil

@@ -47,8 +47,11 @@ func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, 
 	if err != nil {
 		return out, err
 	}
-	out.Production, out.Present, out.Own, out.Usual = l.production(), f.Present.Size, f.Own, l.usualSize()
+	out.Production, out.Present, out.Own, out.Usual = l.production(), f.Present.Settled(), f.Own, l.usualSize()
 	out.Kept = l.afterTuning(next)
+	if rationale.MayDecide(in.Doubts) && next.Settled() == nil {
+		out.Completed, out.TargetSeconds = l.completed(), l.targetOf(l.expectedRequest(), searched.GetSettings())
+	}
 	if searched == nil {
 		return out, nil
 	}
@@ -109,7 +112,7 @@ func (l *ledger) knownScript(result *karasuv1.Configuration) *karasuv1.PresentSc
 
 // usualSize returns the baseline of the job's search, or else the size of its imported runs in production, or nil.
 func (l *ledger) usualSize() *karasuv1.Configuration {
-	if size, isKnown := jobs.SizeInProduction(l.comparableRuns()); isKnown {
+	if size, isKnown := jobs.SizeInProduction(l.comparableRuns()); isKnown && !l.baseline().IsInterim {
 		return cmp.Or(l.terms.GetBaseline(), wire.FromConfiguration(size))
 	}
 	return l.terms.GetBaseline()

@@ -18,6 +18,10 @@ const (
 	Enlarged     Origin = "a larger size from the job's search, whose result would be late"
 	LargestTrial Origin = "the size of its largest completed trial"
 	Imported     Origin = "the size of its imported runs"
+	// A job in doubt that has no size of its own gets one of these three.
+	Suggested        Origin = "the size that its runs suggest"
+	FarSlower        Origin = "its slowest size, since it may have ended early on the faster ones"
+	LargestCompleted Origin = "the largest size on which it has completed, since a smaller one has missed its target"
 	// AsWritten is no decision, but the answer for a Slurm job that is only measured.
 	AsWritten Origin = "the request in its script"
 )
@@ -67,3 +71,6 @@ func ReplacesAnswer(p *karasuv1.ProductionSize) bool {
 
 // FollowsSearch reports whether the size has just been taken from the job's search.
 func (o Origin) FollowsSearch() bool { return o == Result || o == Nearest || o == Enlarged }
+
+// IsInterim reports whether Karasu has chosen the size for a job in doubt.
+func (o Origin) IsInterim() bool { return o == Suggested || o == FarSlower || o == LargestCompleted }

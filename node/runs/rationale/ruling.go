@@ -18,6 +18,8 @@ type Proposal struct {
 	Goal   Goal
 	// Stated is the size that the user names as the present one, or nil.
 	Stated *karasuv1.Configuration
+	// TargetSeconds is 0 if there is none.
+	TargetSeconds float64
 	// IsOfSearch is true if the size is the result of the job's search, or of a study.
 	IsOfSearch bool
 	// ListsSizes is true if the question restricts its answer to some machine types or sizes.
@@ -63,7 +65,7 @@ func (r Ruling) Answer(suggested *karasuv1.Configuration) *karasuv1.Answer {
 	switch {
 	case r.Size == nil:
 		a.Action, a.Prediction = karasuv1.AnswerAction_ANSWER_ACTION_NONE, nil
-	case isOwn:
+	case isOwn && !Origin(r.Production.GetOrigin()).IsInterim():
 		a.Action = karasuv1.AnswerAction_ANSWER_ACTION_KEEP
 	}
 	return a

@@ -4810,8 +4810,8 @@ type RecommendResponse struct {
 	LatestIsAssumed bool `protobuf:"varint,32,opt,name=latest_is_assumed,json=latestIsAssumed,proto3" json:"latest_is_assumed,omitempty"`
 	// Doubts about the runs that the answer is based on.
 	Doubts []*Doubt `protobuf:"bytes,70,rep,name=doubts,proto3" json:"doubts,omitempty"`
-	// A doubt keeps the job on the size that it has in production. That size is then the only prediction, and there
-	// is none if the job has no such size.
+	// A doubt keeps the job on the size that it has in production. That size is then the only prediction. A job
+	// without one gets an interim size, as production.origin says.
 	InDoubt bool `protobuf:"varint,210,opt,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
 	// With in_doubt, or if the answer names no size, the ranking that the runs suggest. It is no advice.
 	Suggested []*Prediction `protobuf:"bytes,211,rep,name=suggested,proto3" json:"suggested,omitempty"`

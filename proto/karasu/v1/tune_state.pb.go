@@ -60,6 +60,8 @@ type StoredTuning struct {
 	WorkSinceUnixMillis float64 `protobuf:"fixed64,80,opt,name=work_since_unix_millis,json=workSinceUnixMillis,proto3" json:"work_since_unix_millis,omitempty"`
 	// The job has its own size only because of an objection to its search, and follows that search once it is gone.
 	AwaitsSearch bool `protobuf:"varint,110,opt,name=awaits_search,json=awaitsSearch,proto3" json:"awaits_search,omitempty"`
+	// Karasu has chosen the baseline, because the job was in doubt and had no size of its own.
+	BaselineIsInterim bool `protobuf:"varint,220,opt,name=baseline_is_interim,json=baselineIsInterim,proto3" json:"baseline_is_interim,omitempty"`
 	// The job would follow its search, but for BeginRunRequest.script_has_departed.
 	AwaitsScript bool `protobuf:"varint,160,opt,name=awaits_script,json=awaitsScript,proto3" json:"awaits_script,omitempty"`
 	// A job may have runs on a partition from before its models of GPU were machine types. first_gpu_node is the first such
@@ -217,6 +219,13 @@ func (x *StoredTuning) GetAwaitsSearch() bool {
 	return false
 }
 
+func (x *StoredTuning) GetBaselineIsInterim() bool {
+	if x != nil {
+		return x.BaselineIsInterim
+	}
+	return false
+}
+
 func (x *StoredTuning) GetAwaitsScript() bool {
 	if x != nil {
 		return x.AwaitsScript
@@ -326,7 +335,7 @@ var File_karasu_v1_tune_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\n" +
-	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xff\a\n" +
+	"\x1akarasu/v1/tune_state.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x13karasu/v1/job.proto\x1a\x14karasu/v1/tune.proto\"\xb0\b\n" +
 	"\fStoredTuning\x12/\n" +
 	"\x06status\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06status\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\bsettings\x12\x1e\n" +
@@ -348,7 +357,8 @@ const file_karasu_v1_tune_state_proto_rawDesc = "" +
 	"\x12target_from_search\x18\x1f \x01(\bR\x10targetFromSearch\x120\n" +
 	"\x14enlarged_for_seconds\x18( \x01(\x01R\x12enlargedForSeconds\x123\n" +
 	"\x16work_since_unix_millis\x18P \x01(\x01R\x13workSinceUnixMillis\x12#\n" +
-	"\rawaits_search\x18n \x01(\bR\fawaitsSearch\x12$\n" +
+	"\rawaits_search\x18n \x01(\bR\fawaitsSearch\x12/\n" +
+	"\x13baseline_is_interim\x18\xdc\x01 \x01(\bR\x11baselineIsInterim\x12$\n" +
 	"\rawaits_script\x18\xa0\x01 \x01(\bR\fawaitsScript\x12%\n" +
 	"\x0efirst_gpu_node\x18\x8c\x01 \x01(\tR\ffirstGpuNode\x120\n" +
 	"\x14first_gpu_node_alias\x18\x8d\x01 \x01(\tR\x11firstGpuNodeAlias\x123\n" +

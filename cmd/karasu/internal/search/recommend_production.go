@@ -4,6 +4,7 @@ import (
 	"strings"
 	"fmt"
 
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/report"
@@ -46,7 +47,9 @@ func noteAnswer(a *cmdutil.App, searched wrapper.Searched, r *karasuv1.Recommend
 	handed := searched.Explain(r.GetAnswer())
 	if handed.Objection != "" && handed.Size != nil {
 		kept := "its baseline"
-		if !handed.IsBaseline {
+		if origin := rationale.Origin(r.GetProduction().GetOrigin()); origin.IsInterim() {
+			kept = string(origin)
+		} else if !handed.IsBaseline {
 			kept = "the size in its script"
 		}
 		a.Note("warning: %s, so this is %s%s", report.Clean(handed.Objection), kept, hintAfter(handed))

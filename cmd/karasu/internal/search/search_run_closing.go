@@ -1,15 +1,15 @@
 package search
 
 import (
-	"cmp"
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
-	"github.com/karasu-project/karasu/node/runs/doubt"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // leaveJobWhole makes a closing run if the search's trials have left the job's output incomplete. A search without
@@ -28,7 +28,11 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 		if err != nil {
 			return err
 		}
-		if size := cmp.Or(kept.Size, farSlowerSize(r.State, r.LastRanOn)); kept.IsInDoubt() && size != nil && !proto.Equal(size, r.LastRanOn) {
+		size := kept.Size
+		if rationale.Origin(r.State.GetProduction().GetOrigin()).IsInterim() {
+			size = farSlowerSize(r.State, r.LastRanOn)
+		}
+		if kept.IsInDoubt() && size != nil && !proto.Equal(size, r.LastRanOn) {
 			r.IsOutputIncomplete = true
 			return runner.Close(a.Ctx, r, size, trials.LastIsInDoubt)
 		}
@@ -36,25 +40,13 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 	return nil
 }
 
-// farSlowerSize stands in for the own size of a job that has none. If a doubt suspects an early crash, it returns the
-// slowest size that has completed, provided that it took far longer than another. Otherwise it returns nil.
-func farSlowerSize(s *karasuv1.SearchState, other *karasuv1.Configuration) (slowest *karasuv1.Configuration) {
-	const far = 3
-	if !slices.ContainsFunc(s.GetDoubts(), func(d *karasuv1.Doubt) bool { return doubt.Kind(d.GetKind()).SuspectsEarlyCrash() }) {
-		return nil
-	}
-	longest, longestOnOther := 0.0, 0.0
+// farSlowerSize applies [handover.FarSlowerSize] to a search and the size of one of its trials.
+func farSlowerSize(s *karasuv1.SearchState, other *karasuv1.Configuration) *karasuv1.Configuration {
+	var runs []model.Run
 	for _, step := range s.GetSteps() {
-		switch run := step.GetRun(); {
-		case run.GetOutcome() != karasuv1.Outcome_OUTCOME_OK:
-		case proto.Equal(run.GetConfiguration(), other):
-			longestOnOther = max(longestOnOther, run.GetRuntimeSeconds())
-		case run.GetRuntimeSeconds() > longest:
-			slowest, longest = run.GetConfiguration(), run.GetRuntimeSeconds()
-		}
+		run, _ := wire.ToRun(step.GetRun()) // the daemon has validated it
+		runs = append(runs, run)
 	}
-	if longest < far*longestOnOther {
-		return nil
-	}
-	return slowest
+	move := rationale.Move{Named: other, Goal: rationale.GoalOfSearch(s.GetSettings())}
+	return handover.FarSlowerSize(s.GetDoubts(), move, handover.CompletedAmong(runs))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -117,11 +118,13 @@ func (out *conclusion) withhold(launcher *wrapper.Launcher, r trials.Result) {
 }
 
 // printWithheld names the size that the trials of a job in doubt suggest, and the one that it keeps.
-func (out *conclusion) printWithheld(w *bytes.Buffer) {
+func (out *conclusion) printWithheld(w *bytes.Buffer, kept *karasuv1.ProductionSize) {
 	fmt.Fprintf(w, "The best measured size is %s, but it is in doubt.", out.Suggested)
-	switch {
+	switch origin := rationale.Origin(kept.GetOrigin()); {
 	case out.Best == "":
 		fmt.Fprintln(w, " No size is recommended.")
+	case origin.IsInterim():
+		fmt.Fprintf(w, "\nThe job has no size of its own, so karasu run and recommend --format use %s for now. That is %s.\n", out.Best, origin)
 	case out.handed.IsBaseline:
 		fmt.Fprintf(w, "\nkarasu run and recommend --format keep the job's baseline, %s.\n", out.Best)
 	default:

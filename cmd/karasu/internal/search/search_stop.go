@@ -43,7 +43,7 @@ func (c searchStopCmd) Run(a *cmdutil.App) error {
 	}
 	return c.Show(a, res, func(w *bytes.Buffer) {
 		if state := res.GetState(); state.GetInDoubt() {
-			fmt.Fprintln(w, report.InDoubtHeadline(report.SizeForScripts(state.GetAnswer()), best))
+			fmt.Fprintln(w, report.InDoubtHeadline(state.GetProduction(), best))
 			return
 		}
 		fmt.Fprintf(w, "The result of the search is %s.\n", report.Configuration(best))
