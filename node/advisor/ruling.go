@@ -121,7 +121,7 @@ func (found *answer) accepted(r rationale.Ruling, size *karasuv1.Configuration) 
 	first, analysis := rest.ranking.options[0].message(), found.review.analysis
 	d := &karasuv1.Answer{Action: karasuv1.AnswerAction_ANSWER_ACTION_USE, Prediction: first, Reason: found.reason(), Notes: r.Notes}
 	if ev.goal.Limited() {
-		d.RequiredProbability = ev.requiredConfidence()
+		d.RequiredProbability = ev.admittingConfidence()
 	}
 	switch {
 	case report.ReleasesIdleWorkers(analysis):

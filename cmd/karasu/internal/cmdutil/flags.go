@@ -84,7 +84,7 @@ func (f WorkloadFlags) Message(job string) *karasuv1.Workload {
 type SettingsFlags struct {
 	Target       *Duration  `help:"Maximum runtime: 15m, 900s or 900. Default: none." placeholder:"TIME"`
 	Budget       USD        `help:"Maximum cost per run in USD." placeholder:"USD"`
-	Confidence   Share      `help:"Required probability of meeting target and budget: 0.95 or 95%. Default: 90% when recommending for a recurring job, else 80% if the input varies; otherwise a typical run must meet them." placeholder:"SHARE"`
+	Confidence   Share      `help:"Required probability of meeting target and budget: 0.95 or 95%. The default depends on the job's runs, and the answer states it." placeholder:"SHARE"`
 	Objective    Goals      `help:"Quantity to minimise: cost (USD per run), runtime, energy (Wh), carbon (g CO2e) or core-hours; two or three of them, such as cost,runtime, for their Pareto front. Default: that of the job's search, else cost, or core-hours if no candidate has a price." words:"cost,runtime,energy,carbon,core-hours" placeholder:"NAMES"`
 	Efficiency   Efficiency `help:"Choose the largest size with at least this parallel efficiency, such as 70%, relative to the smallest size. It replaces the objective and the limits." placeholder:"SHARE"`
 	Region       string     `help:"Region for carbon intensity, such as eu-west-1. Default: by infrastructure, us-east-1 for AWS." placeholder:"NAME"`
