@@ -89,8 +89,8 @@ func ownSizeOffline(r *karasuv1.BeginRunRequest, answer *karasuv1.BeginRunRespon
 	return answer.GetBaseline()
 }
 
-// repeatIfNeeded runs a job again if it did not get the machines of a size that Karasu chose, or has failed there and
-// may be repeated. It returns the last ending. restoreInput is the result of [markInput].
+// repeatIfNeeded runs a job again if it did not get the machines of a size that Karasu chose, or has failed there with
+// [Job.Rerun]. It returns the last ending. restoreInput is the result of [markInput].
 func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signals signalQueue, restoreInput func() bool) ending {
 	wasRepeated, back := false, noRetreat
 	var missed []*karasuv1.Configuration
@@ -106,7 +106,8 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 		ownSize := sync.OnceValue(func() *karasuv1.Configuration { return j.otherOwnSize(ctx, a) })
 		canTakeOwnSize := func() bool { return back < toOwnSize && ownSize() != nil && !wasMissed(ownSize()) }
 		canTakeBaseline := a.leavesBaseline() && back < toBaseline && !wasMissed(a.answer.GetBaseline())
-		needsRepeat := !wasRepeated && j.mayRepeat(ctx, a, end) && canTakeOwnSize() && !lacksMoreOn(ownSize(), a.report)
+		rerunMayHelp := !wasRepeated && a.wasLost(end) && canTakeOwnSize() && !lacksMoreOn(ownSize(), a.report)
+		needsRepeat := rerunMayHelp && j.Rerun
 		mayRunAgain := lackedMachines || end.isRejected || needsRepeat
 		// A job that Slurm has rejected has read nothing.
 		hasLostInput := mayRunAgain && !restoreInput() && !end.isRejected
@@ -131,7 +132,7 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 			return end
 		case needsRepeat:
 			wasRepeated, back = true, toOwnSize
-			if j.Rerun && !a.answer.GetBaselineFromSearch() { // the daemon may know a remedy, such as more memory
+			if !a.answer.GetBaselineFromSearch() { // the daemon may know a remedy, such as more memory
 				back = noRetreat
 			}
 			j.Note("the job %s; running it again", end.describeFailure())
@@ -139,6 +140,9 @@ func (j *Job) repeatIfNeeded(ctx context.Context, a *attempt, end ending, signal
 			failed := a.report.GetResult() == karasuv1.RunResult_RUN_RESULT_FAILED
 			if end.onSlurm == nil && failed && template(j.Command).hasType() && j.hasSecondChoice(ctx, a) {
 				j.Note("%s", ShortageHint)
+			}
+			if rerunMayHelp {
+				j.Note("the job %s; if it is safe to run twice, add --rerun, which repeats such a run at once on another size", end.describeFailure())
 			}
 			return end
 		}

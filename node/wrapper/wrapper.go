@@ -52,7 +52,7 @@ type Job struct {
 	Command []string
 	// Detached states whether the command returns before the job ends; nil detects it.
 	Detached *bool
-	// Rerun repeats a run that failed on a tuned configuration, once, even if no search has shown that to be harmless.
+	// Rerun repeats a run that failed on a tuned configuration, once.
 	Rerun bool
 	// FirstAnswer, if set, sizes a job that has never completed. That size remains its baseline.
 	FirstAnswer FirstAnswer

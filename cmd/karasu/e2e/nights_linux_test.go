@@ -49,11 +49,13 @@ var siteMessages = []string{
 type nightlyJob struct {
 	*workplace
 	command string
+	// rerun is true if its owner passes --rerun.
+	rerun bool
 }
 
 func newNightlyJob(t *testing.T) *nightlyJob {
 	t.Parallel()
-	j := &nightlyJob{newWorkplace(t, newLocalHome(t, "uni", ""), nightlyScript), submitMD}
+	j := &nightlyJob{workplace: newWorkplace(t, newLocalHome(t, "uni", ""), nightlyScript), command: submitMD}
 	sbatch, err := os.ReadFile("testdata/sbatch.sh")
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +94,11 @@ func (j *nightlyJob) night() (n night) {
 	for name := range logs {
 		writeFile(j.t, j.folder, name, "")
 	}
-	_, n.notes, n.code = j.run(strings.Fields("run --job md" + j.command)...)
+	line := "run --job md"
+	if j.rerun {
+		line += " --rerun"
+	}
+	_, n.notes, n.code = j.run(strings.Fields(line + j.command)...)
 	for name, nodes := range logs {
 		text, _ := os.ReadFile(filepath.Join(j.folder, name)) // it was just written
 		*nodes = strings.Fields(string(text))
@@ -111,7 +117,7 @@ func (j *nightlyJob) has(rejected, started string, code int) night {
 
 func (j *nightlyJob) study() { j.types(studyOfMD+"--nodes 2,4,8"+j.command, "", 0, "Result: 4x") }
 
-// pasts are the ways in which a job gets a smaller size than its own. Only the first shows that it may run twice.
+// pasts are the ways in which a job gets a smaller size than its own.
 var pasts = []struct {
 	name string
 	live func(*nightlyJob)
@@ -122,8 +128,8 @@ var pasts = []struct {
 		j.study()
 		writeFile(j.t, j.folder, "md.sh", "#!/bin/bash\n"+nightlyScript+"\necho row >>table\n")
 	}},
-	{"own-folders", func(j *nightlyJob) {
-		j.command = " -- sbatch --export=ALL,OUT={trial} md.sh"
+	{"rerun", func(j *nightlyJob) {
+		j.rerun = true
 		j.study()
 	}},
 	{"pinned", func(j *nightlyJob) {
@@ -136,7 +142,7 @@ var pasts = []struct {
 // TestLivesWithRejectionsAndFailures checks these laws for a job that always works as it is written:
 //
 //  1. No night is lost to a rejection, whatever its rule and its message.
-//  2. No night is lost to a failure if whole trials ran the same command.
+//  2. No night is lost to a failure with --rerun.
 //  3. No other job starts twice in a night, not even if sbatch has lost Slurm's answer. None does its work twice.
 //  4. The exit code is 0 exactly if the work was done.
 func TestLivesWithRejectionsAndFailures(t *testing.T) {
@@ -166,7 +172,7 @@ func TestLivesWithRejectionsAndFailures(t *testing.T) {
 				t.Logf("rule %q, message %q, needs %d: rejected %s, started %s", rule, message, needs, n.rejected, n.started)
 
 				mostStarts, isLost := 1, len(n.finished) == 0
-				if past.name == "searched" {
+				if j.rerun {
 					mostStarts = 2
 				}
 				if len(n.started) == 0 || len(n.started) > mostStarts || len(n.finished) > 1 || isLost && mostStarts > 1 || isLost != (n.code != 0) {
@@ -213,8 +219,54 @@ func TestARejectionIsHeldAgainstASizeOnlyIfTheOwnOneIsAccepted(t *testing.T) {
 	j.has("4", "8", 0)
 }
 
+func TestAFailedFirstNightNamesRerunAndTheNextHasTheOwnSize(t *testing.T) {
+	j := newNightlyJob(t)
+	j.study()
+	j.needs(8, "FAILED")
+	if n := j.has("", "4", 1); !strings.Contains(n.notes, "add --rerun") {
+		t.Errorf("the flag is not named:\n%s", n.notes)
+	}
+	j.has("", "8", 0)
+
+	// No other size would help a job that fails on its own.
+	j.needs(9, "FAILED")
+	if n := j.has("", "8", 1); strings.Contains(n.notes, "--rerun") {
+		t.Errorf("the flag is named:\n%s", n.notes)
+	}
+}
+
+// Each of these searches shows nothing of what the job does in production, where it sends invoices and then fails.
+func TestAJobSendsItsInvoicesOnce(t *testing.T) {
+	for name, c := range map[string]struct{ send, searchIn string }{
+		"trial-variable": {send: `[ -n "$KARASU_TRIAL" ] || echo invoice >>sent`},
+		"dry-run":        {send: `[ -e dry-run ] || echo invoice >>sent`},
+		"staging":        {send: `echo invoice >>sent`, searchIn: "staging"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkplace(t, newLocalHome(t, "uni", ""), `echo $((60 + 3600 / $1)) >"$KARASU_RUNTIME_FILE"; cd "$(cat folder)"
+`+c.send+"\n[ ! -e archive-down ] || exit 23")
+			production, staging := t.TempDir(), t.TempDir()
+			dryRun := writeFile(t, production, "dry-run", "")
+			writeFile(t, w.folder, "folder", map[string]string{"": production, "staging": staging}[c.searchIn])
+			const command = " -- bash md.sh {nodes}"
+			w.types("search run --job md --infrastructure aws-ec2 --framework mpi --algorithm billing --machine-types c5.xlarge "+
+				"--nodes 2,4,8,16 --baseline 16xc5.xlarge --target 20m"+command, "", 0, "Result: 4x")
+			if err := os.Rename(dryRun, filepath.Join(production, "archive-down")); err != nil {
+				t.Fatal(err)
+			}
+			writeFile(t, w.folder, "folder", production)
+			_, notes, code := w.run(strings.Fields("run --job md --no-detached" + command)...)
+			if sent, err := os.ReadFile(filepath.Join(production, "sent")); string(sent) != "invoice\n" || code != 23 || !strings.Contains(notes, "--rerun") {
+				t.Errorf("the job has sent %q (%v), and exits with %d:\n%s", sent, err, code, notes)
+			}
+		})
+	}
+}
+
 func TestAProvenResultIsGivenUpAfterTwoRepeatedNights(t *testing.T) {
 	j := newNightlyJob(t)
+	j.rerun = true
 	j.study()
 	j.has("", "4", 0)
 	j.line("tune pause --job md")
@@ -230,9 +282,9 @@ func TestASearchedCommandWithAPlaceholderIsRepeatedOnItsBaseline(t *testing.T) {
 	const command = " -- bash md.sh {ranks}"
 	w.line("search run --job md --efficiency 70% --nodes 1,2,4,8 --baseline 8xrank" + command)
 	writeFile(t, w.folder, "heavy", "")
-	w.types("run --job md --no-detached"+command, "piped", 137, "is not repeated")
+	w.types("run --job md --rerun --no-detached"+command, "piped", 137, "is not repeated")
 	w.line("tune resume --job md")
-	if out, notes, code := w.run(strings.Fields("run --job md --no-detached" + command)...); code != 0 || !strings.Contains(notes, "running it again") {
+	if out, notes, code := w.run(strings.Fields("run --job md --rerun --no-detached" + command)...); code != 0 || !strings.Contains(notes, "running it again") {
 		t.Errorf("exit code %d:\n%s%s", code, out, notes)
 	}
 }

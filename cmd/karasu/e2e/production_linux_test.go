@@ -27,7 +27,7 @@ func TestAResultThatLosesItsFirstRunIsGivenUpUntilTuningIsResumed(t *testing.T) 
 	j.types(productionOfMD, "", 0, "md on 8x", "karasu tune resume --job md")
 	j.types(optionsOfMD, "", 0, "--nodes=8 --partition=main\n", "was lost")
 	j.line("tune resume --job md")
-	j.types(productionOfMD, "", 0, "md on 4x", "returns to 8x", "md on 8x")
+	j.types(productionOfMD, "", 1, "md on 4x", "returns to 8x", "add --rerun")
 }
 
 func TestProbationHoldsWhileTheDaemonIsDown(t *testing.T) {

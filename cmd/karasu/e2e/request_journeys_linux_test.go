@@ -106,13 +106,12 @@ func (j *threadedJob) produce() (cores int, billedRatio float64, isLost bool) {
 	_, notes, code := j.run(strings.Fields(productionOfMD)...)
 	j.t.Log(notes)
 	jobs := j.submitted()
-	wasRepeated := len(jobs) == 2 && jobs[1] == fmt.Sprintf("nodes=1 tasks=1 threads=%d gpus=0", ownCores)
-	if _, err := fmt.Sscanf(jobs[0], "nodes=1 tasks=1 threads=%d", &cores); err != nil || len(jobs) > 1 && !wasRepeated {
+	if _, err := fmt.Sscanf(jobs[0], "nodes=1 tasks=1 threads=%d", &cores); err != nil || len(jobs) > 1 {
 		j.t.Fatalf("a single process was submitted as %q", jobs)
 	}
 	text, _ := os.ReadFile(filepath.Join(j.slurm, "memory"))
 	mib, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-	return cores, float64(j.rate(cores, mib)) * j.seconds(cores) / (float64(j.rate(ownCores, j.mib)) * j.seconds(ownCores)), code != 0 || wasRepeated
+	return cores, float64(j.rate(cores, mib)) * j.seconds(cores) / (float64(j.rate(ownCores, j.mib)) * j.seconds(ownCores)), code != 0
 }
 
 func (j *threadedJob) journey(random *rand.Rand) {

@@ -38,7 +38,7 @@ type RunCmd struct {
 	BudgetUSD       *float64            `name:"budget-usd" help:"Limit it to this amount instead." placeholder:"USD" xor:"budget"`
 	VaryMachineType bool                `help:"Also tune the machine type. Implied by {machine_type}."`
 	TuneMemory      *bool               `help:"Also tune the executor memory of spark-submit. Default: the last choice; on for a new job." negatable:""`
-	Rerun           bool                `help:"Repeat a run that fails on a tuned size, once, on your own settings. Default: only if whole trials of a search ran the same command."`
+	Rerun           bool                `help:"Repeat a run that fails on a tuned size, once, on your own settings. The job must be safe to run twice."`
 	Detached        *bool               `help:"State whether the command returns before the job ends. Default: detected." negatable:""`
 	Infrastructure  string              `help:"Where the job runs, such as aws-emr. Default: inferred." placeholder:"SLUG"`
 	Framework       string              `help:"Framework of a new job, such as flink. Default: inferred." placeholder:"SLUG"`
