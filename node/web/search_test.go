@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/node/client"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 )
 
 // testSearch follows a search from before its first trial to its stop.
@@ -19,6 +21,13 @@ func (d *daemon) testSearch(t *testing.T, b *browser) {
 	b.see("#status", "The next trial is on")
 	b.see("#trials", "No run")
 	b.see("#sources", "Peer </title>")
+
+	// The page shows why a command has given up, until the next trial.
+	failure := &karasuv1.TrialsFailure{
+		Kind: karasuv1.TrialsFailureKind_TRIALS_FAILURE_KIND_NOT_STARTED, Configuration: &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: 2}, ExitCode: 3,
+	}
+	call(t, client.Service(d.conn, karasuv1connect.NewTrialServiceClient).EndTrials, &karasuv1.EndTrialsRequest{Job: job, Failure: failure})
+	b.see("#status", "The search has failed", "could start no trial", "exit code 3 on 2 × m5.xlarge")
 
 	claimed := call(t, d.api.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: job, Claim: true}).GetSuggestion()
 	b.see("#status", "waiting for 1 trial")

@@ -129,7 +129,7 @@ func endingOf(id string, s slurm.Status) Ending {
 	case s.State == slurm.Failed:
 		// Only the script knows why it failed, unless it was killed while it ran, as for lack of memory.
 		wasKilled := s.ExitCode == exitKilled && s.ElapsedSeconds > 0
-		end.Kind, end.Confirmed = kindOfFailure(s.ExitCode), wasKilled
+		end.Kind, end.Confirmed, end.ExitCode = kindOfFailure(s.ExitCode), wasKilled, s.ExitCode
 		end.Note = fmt.Sprintf("Slurm job %s failed with exit code %d", id, s.ExitCode)
 	case outcome == model.OK:
 		end.Kind, end.Note = Completed, ""

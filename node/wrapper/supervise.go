@@ -179,7 +179,7 @@ func (s *supervisor) endingNow(kind EndingKind) Ending {
 func (s *supervisor) ownEnding() Ending {
 	exit := s.process.ending(false)
 	end := s.endingNow(kindOf(exit))
-	end.Note = exit.note
+	end.Note, end.ExitCode = exit.note, exit.code
 	s.addStatedRuntime(&end)
 	onlyWallTime := !s.order.Waits && end.StatedSeconds == 0
 	switch {

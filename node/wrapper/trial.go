@@ -247,6 +247,8 @@ type Ending struct {
 	// Note gives a detail, such as "exit code 3".
 	Note  string
 	Start time.Time
+	// ExitCode is that of a job which has ended by itself, and otherwise 0.
+	ExitCode int `json:",omitempty"`
 	// WallSeconds is how long the command ran. For a Slurm job, it is the elapsed time if the job added
 	// a run, and else 0. StatedSeconds is the runtime that was written to $KARASU_RUNTIME_FILE, or 0.
 	WallSeconds, StatedSeconds float64

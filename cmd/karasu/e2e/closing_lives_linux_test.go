@@ -30,6 +30,9 @@ case $3 in
 fails) exit 1 ;;
 is-stopped) exit 124 ;;
 crashes-unseen) exit 0 ;;
+fails-at-once) rm "$KARASU_RUNTIME_FILE"; exit 3 ;;
+aborts) echo "the machines are gone" >"$KARASU_ABORT_FILE"; exit 1 ;;
+is-cancelled) kill -TERM $$ ;;
 esac
 echo whole >output
 `
@@ -43,6 +46,10 @@ const (
 	isStopped fate = "is-stopped"
 	// crashesUnseen leaves no output, but exits with 0.
 	crashesUnseen fate = "crashes-unseen"
+	// failsAtOnce states no runtime, so it seems not to have started.
+	failsAtOnce fate = "fails-at-once"
+	aborts      fate = "aborts"
+	isCancelled fate = "is-cancelled"
 )
 
 // fatedRun is a line of the files sizes and runs.
@@ -131,6 +138,7 @@ func drawOverwritingJob(random *rand.Rand) (sizes []fatedRun, flags string) {
 //  2. It makes one closing run if its last trial did not complete and its limit allows that, and otherwise none.
 //  3. That run has the size that production gets. It is paid for, but is no trial.
 //  4. Repeating the search runs the job only if its output is incomplete, and changes no result.
+//  5. A search without a result fails. It closes on the baseline, unless that has failed in it.
 func TestLivesOfAJobThatOverwritesItsOutput(t *testing.T) {
 	home := startLocal(t)
 	for seed := *overwritingSeed; seed < *overwritingSeed+*overwritingLives; seed++ {
@@ -153,9 +161,13 @@ func (j *overwritingJob) live(flags string) {
 	runs := j.runs()
 	trials, closings := runs[:s.Trials], runs[s.Trials:]
 	t.Logf("%s: the trials %v found %q", flags, trials, s.Best)
+	isOwed, isForbidden := len(trials) > 0 && trials[len(trials)-1].fate != completes, strings.Contains(s.notes, "would exceed the limit on cost")
 	if s.Best == "" {
-		if s.code != 1 || len(closings) > 0 {
-			t.Fatalf("without a result, the search exits with %d after %v", s.code, closings)
+		isOnBaseline := func(r fatedRun) bool { return strings.Contains(flags, fmt.Sprintf("--baseline %dx", r.nodes)) }
+		isBroken := slices.ContainsFunc(trials, func(r fatedRun) bool { return isOnBaseline(r) && r.fate != completes })
+		closes := len(closings) == 1 && isOnBaseline(closings[0])
+		if s.code != 1 || len(closings) > 0 && !closes || closes != (isOwed && !isForbidden && !isBroken) || j.isWhole() == s.IsIncomplete {
+			t.Fatalf("without a result, the search exits with %d after %v:\n%s", s.code, closings, s.notes)
 		}
 		return
 	}
@@ -163,7 +175,6 @@ func (j *overwritingJob) live(flags string) {
 	if j.isWhole() != (s.code == 0) || j.isWhole() == saysSo {
 		t.Fatalf("after %v, the output is whole: %t, and the search exits with %d:\n%s", runs, j.isWhole(), s.code, s.notes)
 	}
-	isOwed, isForbidden := trials[len(trials)-1].fate != completes, strings.Contains(s.notes, "would exceed the limit on cost")
 	if len(closings) > 1 || len(closings) == 1 != (isOwed && !isForbidden) {
 		t.Fatalf("the trials %v were followed by %v:\n%s", trials, closings, s.notes)
 	}

@@ -60,7 +60,7 @@ func (s *Search) DropCheck() {
 func (s *Search) FollowOtherVersion() {
 	s.resetCount(len(s.logbook.GetTrials()))
 	s.logbook.TrialsBeforeVersion, s.logbook.TrialsBeforeChange = new(uint32(len(s.logbook.GetTrials()))), 0
-	s.logbook.Terms, s.logbook.Outline = nil, nil
+	s.logbook.Terms, s.logbook.Outline, s.logbook.Failure = nil, nil, nil
 	s.Check, s.halt, s.unavailable = nil, nil, nil
 }
 

@@ -191,7 +191,7 @@ func (d *Director) SaveTrial(ctx context.Context, req *connect.Request[karasuv1.
 // EndTrials implements the TrialService.
 func (d *Director) EndTrials(ctx context.Context, req *connect.Request[karasuv1.EndTrialsRequest]) (*connect.Response[karasuv1.EndTrialsResponse], error) {
 	m := req.Msg
-	if err := checkText("futility", m.GetFutility()); err != nil {
+	if err := cmp.Or(checkText("futility", m.GetFutility()), checkFailure(m.GetFailure())); err != nil {
 		return nil, err
 	}
 	out := new(karasuv1.EndTrialsResponse)
@@ -223,6 +223,7 @@ func (d *Director) EndTrials(ctx context.Context, req *connect.Request[karasuv1.
 				return err
 			}
 		}
+		s.logbook.Failure = m.GetFailure()
 		s.Describe(state)
 		out.StopReason = cmp.Or(reason, state.GetStopReason())
 		return nil

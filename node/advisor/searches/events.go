@@ -9,7 +9,7 @@ import (
 
 // Claim reserves a size for a run, and resumes a halted search. isRepeat is true if the size already has a run.
 func (s *Search) Claim(c model.Configuration, isRepeat bool) {
-	s.halt, s.unavailable = nil, nil
+	s.halt, s.unavailable, s.logbook.Failure = nil, nil, nil
 	if isRepeat {
 		s.RepeatClaims = append(s.RepeatClaims, c)
 	} else {
@@ -29,7 +29,7 @@ func (s *Search) Abandon(c model.Configuration) bool {
 
 // Report adds a run, which ends its claim and resumes a halted search. It shows that its machine type can be had.
 func (s *Search) Report(run model.Run) {
-	s.Reports, s.halt = append(s.Reports, run), nil
+	s.Reports, s.halt, s.logbook.Failure = append(s.Reports, run), nil, nil
 	s.resumeOnSpare(run.Configuration)
 	if s.release(run.Configuration) {
 		s.claimedRuns = append(s.claimedRuns, run.ID())
@@ -73,7 +73,7 @@ func (s *Search) Continue(best model.Configuration) {
 
 // Halt makes the best size so far the result. Other commands then do not offer the unavailable sizes. The reason may be "".
 func (s *Search) Halt(reason string, unavailable []*karasuv1.Configuration) {
-	s.halt, s.unavailable = &halt{reason: reason}, unavailable
+	s.halt, s.unavailable, s.logbook.Failure = &halt{reason: reason}, unavailable, nil
 }
 
 // SetTerms replaces the terms of the trials. A conclusion holds only among the sizes that were open, so it

@@ -179,7 +179,7 @@ func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
 
 // stopAfter returns the time in seconds after which a trial's command is ended; 0 is never.
 // A command needs time beside its job, such as to start a JVM, so the longest such time of the earlier
-// trials is added to [limits.lostAfter]. The cost limit may end the command sooner.
+// trials is added to [limits.lostAfter]. A cost limit that the user has stated may end the command sooner.
 func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 	if endsItself := l.terms().GetShortSeconds() > 0; endsItself || !l.terms().GetStoppable() {
 		return 0
@@ -188,10 +188,19 @@ func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 	for _, earlier := range l.logbook.GetTrials() {
 		overheadSeconds = max(overheadSeconds, earlier.GetOverheadSeconds())
 	}
+	return finiteOrZero(min(l.lostAfter(t)+overheadSeconds, l.spentAfter(t)))
+}
+
+// spentAfter returns the time in seconds after which a trial reaches a stated cost limit, or +Inf. The default limit
+// only keeps trials from starting: nobody has asked that a job be cut off for it, which may leave its output empty.
+func (l limits) spentAfter(t *karasuv1.LoggedTrial) float64 {
+	if isDefault := l.terms().GetMaxCostPerVersion(); isDefault {
+		return math.Inf(1)
+	}
 	// Several trials may exceed their estimates, so each can use only its share of what is left.
 	e := t.GetEstimate()
 	share := e.GetCost() + max(l.remainingCost(t)-e.GetCost(), 0)/float64(l.terms().GetParallel())
-	return finiteOrZero(min(l.lostAfter(t)+overheadSeconds, secondsUntil(max(share, spentOut), e.GetCostPerSecond())))
+	return secondsUntil(max(share, spentOut), e.GetCostPerSecond())
 }
 
 // lostAfter returns the runtime in seconds after which a trial is not worth completing, or +Inf.

@@ -61,6 +61,29 @@ func TestCoreHoursLimitATrialAsDollarsDo(t *testing.T) {
 	}
 }
 
+func TestTheDefaultLimitStopsNoTrialButALosingOneIsStopped(t *testing.T) {
+	// The trial reaches the limit after 50 seconds, and the objective of the best run after 100.
+	trial := &karasuv1.LoggedTrial{Configuration: nodes(8), Estimate: &karasuv1.TrialEstimate{CostPerSecond: 1, ObjectivePerSecond: 2}}
+	for name, c := range map[string]struct {
+		isDefault, hasBest bool
+		want               float64
+	}{
+		"a stated limit":                   {want: 50},
+		"a stated limit and a best run":    {hasBest: true, want: 50},
+		"the default limit":                {isDefault: true, want: 0},
+		"the default limit and a best run": {isDefault: true, hasBest: true, want: 110},
+	} {
+		terms := &karasuv1.TrialTerms{Stoppable: true, Parallel: 1, MaxCostUsd: 50, MaxCostPerVersion: c.isDefault}
+		l := limits{&karasuv1.SearchState{CostBasis: "list prices"}, &karasuv1.Logbook{Terms: terms}}
+		if c.hasBest {
+			l.state.Steps = []*karasuv1.SearchStep{{Run: &karasuv1.Run{Configuration: nodes(4)}, TypicalObjective: new(200.0)}}
+		}
+		if got := l.stopAfter(trial); math.Round(got) != c.want {
+			t.Errorf("with %s, the trial is stopped after %g s, want %g", name, got, c.want)
+		}
+	}
+}
+
 func TestATrialOnCheaperGPUsMayRunLonger(t *testing.T) {
 	a100, t4 := &karasuv1.Configuration{MachineType: "gpu.a100", ScaleOut: 1}, &karasuv1.Configuration{MachineType: "gpu.t4", ScaleOut: 2}
 	best := &karasuv1.SearchStep{Run: &karasuv1.Run{Configuration: a100, RuntimeSeconds: 100}, CoreHours: new(200.0), BillingHours: new(80 * 100 / 3600.0), TypicalObjective: new(200.0)}

@@ -114,7 +114,7 @@ func (s *Search) Message() *karasuv1.Search { return s.encode() }
 // WasImported reports whether a reported run was also imported.
 func (s *Search) WasImported(runID string) bool { return slices.Contains(s.importedRuns, runID) }
 
-// Describe adds the search's spending, the time limit of its next trial and the reason for its end to an evaluation.
+// Describe adds the search's spending, the time limit of its next trial, its failure and the reason for its end to an evaluation.
 func (s *Search) Describe(state *karasuv1.SearchState) {
 	if len(s.logbook.GetTrials()) > 0 {
 		state.Spending = inCostUnit(spending(s.logbook), s.logbook, state)
@@ -123,6 +123,7 @@ func (s *Search) Describe(state *karasuv1.SearchState) {
 		state.Check = s.Check.GetState()
 	}
 	state.UnmeasuredCommand = s.CommandPhase() == Unmeasured
+	state.Problem = describeFailure(s.logbook)
 	next, l := state.GetNext(), limits{state, s.logbook}
 	if next.GetPrediction() != nil {
 		next.LostAfterSeconds = finiteOrZero(l.lostAfter(l.nextTrial()))

@@ -23,6 +23,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// TrialsFailureKind says why a client has given up.
+type TrialsFailureKind int32
+
+const (
+	TrialsFailureKind_TRIALS_FAILURE_KIND_UNSPECIFIED TrialsFailureKind = 0
+	// The job was rejected, or failed before it could have begun its work.
+	TrialsFailureKind_TRIALS_FAILURE_KIND_NOT_STARTED TrialsFailureKind = 1
+	// Several trials in a row were preempted, lost a node or could not be timed.
+	TrialsFailureKind_TRIALS_FAILURE_KIND_DISRUPTED TrialsFailureKind = 2
+	TrialsFailureKind_TRIALS_FAILURE_KIND_OTHER     TrialsFailureKind = 3
+)
+
+// Enum value maps for TrialsFailureKind.
+var (
+	TrialsFailureKind_name = map[int32]string{
+		0: "TRIALS_FAILURE_KIND_UNSPECIFIED",
+		1: "TRIALS_FAILURE_KIND_NOT_STARTED",
+		2: "TRIALS_FAILURE_KIND_DISRUPTED",
+		3: "TRIALS_FAILURE_KIND_OTHER",
+	}
+	TrialsFailureKind_value = map[string]int32{
+		"TRIALS_FAILURE_KIND_UNSPECIFIED": 0,
+		"TRIALS_FAILURE_KIND_NOT_STARTED": 1,
+		"TRIALS_FAILURE_KIND_DISRUPTED":   2,
+		"TRIALS_FAILURE_KIND_OTHER":       3,
+	}
+)
+
+func (x TrialsFailureKind) Enum() *TrialsFailureKind {
+	p := new(TrialsFailureKind)
+	*p = x
+	return p
+}
+
+func (x TrialsFailureKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TrialsFailureKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_karasu_v1_trials_proto_enumTypes[0].Descriptor()
+}
+
+func (TrialsFailureKind) Type() protoreflect.EnumType {
+	return &file_karasu_v1_trials_proto_enumTypes[0]
+}
+
+func (x TrialsFailureKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TrialsFailureKind.Descriptor instead.
+func (TrialsFailureKind) EnumDescriptor() ([]byte, []int) {
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{0}
+}
+
 // TrialPhase is how far a trial has come.
 type TrialPhase int32
 
@@ -63,11 +118,11 @@ func (x TrialPhase) String() string {
 }
 
 func (TrialPhase) Descriptor() protoreflect.EnumDescriptor {
-	return file_karasu_v1_trials_proto_enumTypes[0].Descriptor()
+	return file_karasu_v1_trials_proto_enumTypes[1].Descriptor()
 }
 
 func (TrialPhase) Type() protoreflect.EnumType {
-	return &file_karasu_v1_trials_proto_enumTypes[0]
+	return &file_karasu_v1_trials_proto_enumTypes[1]
 }
 
 func (x TrialPhase) Number() protoreflect.EnumNumber {
@@ -76,7 +131,7 @@ func (x TrialPhase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TrialPhase.Descriptor instead.
 func (TrialPhase) EnumDescriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{0}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{1}
 }
 
 // TrialsEnd says why a client gets no further trial.
@@ -130,11 +185,11 @@ func (x TrialsEnd) String() string {
 }
 
 func (TrialsEnd) Descriptor() protoreflect.EnumDescriptor {
-	return file_karasu_v1_trials_proto_enumTypes[1].Descriptor()
+	return file_karasu_v1_trials_proto_enumTypes[2].Descriptor()
 }
 
 func (TrialsEnd) Type() protoreflect.EnumType {
-	return &file_karasu_v1_trials_proto_enumTypes[1]
+	return &file_karasu_v1_trials_proto_enumTypes[2]
 }
 
 func (x TrialsEnd) Number() protoreflect.EnumNumber {
@@ -143,7 +198,7 @@ func (x TrialsEnd) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TrialsEnd.Descriptor instead.
 func (TrialsEnd) EnumDescriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{2}
 }
 
 // Logbook is what the daemon keeps of a job's trials beside their runs. It outlasts a deleted search.
@@ -163,8 +218,10 @@ type Logbook struct {
 	TrialsBeforeVersion *uint32 `protobuf:"varint,140,opt,name=trials_before_version,json=trialsBeforeVersion,proto3,oneof" json:"trials_before_version,omitempty"`
 	// The same for a version that has not begun yet, although its first trial has shown a clear change; 0 is none.
 	TrialsBeforeChange uint32 `protobuf:"varint,141,opt,name=trials_before_change,json=trialsBeforeChange,proto3" json:"trials_before_change,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Set if the latest client has ended with an error, and the search has not moved on since.
+	Failure       *TrialsFailure `protobuf:"bytes,170,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Logbook) Reset() {
@@ -246,6 +303,76 @@ func (x *Logbook) GetTrialsBeforeChange() uint32 {
 	return 0
 }
 
+func (x *Logbook) GetFailure() *TrialsFailure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+// TrialsFailure is the error that has ended a client's trials. It has no text, which could quote the job.
+type TrialsFailure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  TrialsFailureKind      `protobuf:"varint,1,opt,name=kind,proto3,enum=karasu.v1.TrialsFailureKind" json:"kind,omitempty"`
+	// The size of the trial that shows the failure; absent for TRIALS_FAILURE_KIND_OTHER.
+	Configuration *Configuration `protobuf:"bytes,2,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	// That of the trial's job; 0 if it has none.
+	ExitCode      uint32 `protobuf:"varint,3,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrialsFailure) Reset() {
+	*x = TrialsFailure{}
+	mi := &file_karasu_v1_trials_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrialsFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrialsFailure) ProtoMessage() {}
+
+func (x *TrialsFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_trials_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrialsFailure.ProtoReflect.Descriptor instead.
+func (*TrialsFailure) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TrialsFailure) GetKind() TrialsFailureKind {
+	if x != nil {
+		return x.Kind
+	}
+	return TrialsFailureKind_TRIALS_FAILURE_KIND_UNSPECIFIED
+}
+
+func (x *TrialsFailure) GetConfiguration() *Configuration {
+	if x != nil {
+		return x.Configuration
+	}
+	return nil
+}
+
+func (x *TrialsFailure) GetExitCode() uint32 {
+	if x != nil {
+		return x.ExitCode
+	}
+	return 0
+}
+
 // TrialSetup says how a size becomes a trial. Only a client can read the job's script, so each part is a
 // JSON document of up to 256 KiB that the client defines. A part is empty if it does not apply.
 type TrialSetup struct {
@@ -262,7 +389,7 @@ type TrialSetup struct {
 
 func (x *TrialSetup) Reset() {
 	*x = TrialSetup{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[1]
+	mi := &file_karasu_v1_trials_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +401,7 @@ func (x *TrialSetup) String() string {
 func (*TrialSetup) ProtoMessage() {}
 
 func (x *TrialSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[1]
+	mi := &file_karasu_v1_trials_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +414,7 @@ func (x *TrialSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialSetup.ProtoReflect.Descriptor instead.
 func (*TrialSetup) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *TrialSetup) GetSizing() []byte {
@@ -338,7 +465,7 @@ type TrialTerms struct {
 	// The hash of the command and its scripts if the job's earlier trials ran another, of at most 128 bytes.
 	ChangedCommand string          `protobuf:"bytes,80,opt,name=changed_command,json=changedCommand,proto3" json:"changed_command,omitempty"`
 	Outline        *CommandOutline `protobuf:"bytes,81,opt,name=outline,proto3,oneof" json:"outline,omitempty"`
-	// The user has stated no cost limit, so each version of the job may spend max_cost_usd.
+	// The user has stated no cost limit, so each version of the job may spend max_cost_usd, and that limit stops no trial.
 	MaxCostPerVersion bool `protobuf:"varint,82,opt,name=max_cost_per_version,json=maxCostPerVersion,proto3" json:"max_cost_per_version,omitempty"`
 	// The user has stated no limit on trials, so an edited command or any new version gets max_runs again.
 	MaxRunsIsDefault bool `protobuf:"varint,83,opt,name=max_runs_is_default,json=maxRunsIsDefault,proto3" json:"max_runs_is_default,omitempty"`
@@ -362,7 +489,7 @@ type TrialTerms struct {
 
 func (x *TrialTerms) Reset() {
 	*x = TrialTerms{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[2]
+	mi := &file_karasu_v1_trials_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -374,7 +501,7 @@ func (x *TrialTerms) String() string {
 func (*TrialTerms) ProtoMessage() {}
 
 func (x *TrialTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[2]
+	mi := &file_karasu_v1_trials_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -387,7 +514,7 @@ func (x *TrialTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialTerms.ProtoReflect.Descriptor instead.
 func (*TrialTerms) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TrialTerms) GetMaxRuns() uint32 {
@@ -566,7 +693,7 @@ type CommandOutline struct {
 
 func (x *CommandOutline) Reset() {
 	*x = CommandOutline{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[3]
+	mi := &file_karasu_v1_trials_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -578,7 +705,7 @@ func (x *CommandOutline) String() string {
 func (*CommandOutline) ProtoMessage() {}
 
 func (x *CommandOutline) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[3]
+	mi := &file_karasu_v1_trials_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -591,7 +718,7 @@ func (x *CommandOutline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandOutline.ProtoReflect.Descriptor instead.
 func (*CommandOutline) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CommandOutline) GetText() string {
@@ -633,7 +760,7 @@ type ScriptRequest struct {
 
 func (x *ScriptRequest) Reset() {
 	*x = ScriptRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[4]
+	mi := &file_karasu_v1_trials_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +772,7 @@ func (x *ScriptRequest) String() string {
 func (*ScriptRequest) ProtoMessage() {}
 
 func (x *ScriptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[4]
+	mi := &file_karasu_v1_trials_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +785,7 @@ func (x *ScriptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScriptRequest.ProtoReflect.Descriptor instead.
 func (*ScriptRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ScriptRequest) GetMachineType() string {
@@ -737,7 +864,7 @@ type LoggedTrial struct {
 
 func (x *LoggedTrial) Reset() {
 	*x = LoggedTrial{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[5]
+	mi := &file_karasu_v1_trials_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +876,7 @@ func (x *LoggedTrial) String() string {
 func (*LoggedTrial) ProtoMessage() {}
 
 func (x *LoggedTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[5]
+	mi := &file_karasu_v1_trials_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +889,7 @@ func (x *LoggedTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedTrial.ProtoReflect.Descriptor instead.
 func (*LoggedTrial) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LoggedTrial) GetId() string {
@@ -885,7 +1012,7 @@ type TrialEstimate struct {
 
 func (x *TrialEstimate) Reset() {
 	*x = TrialEstimate{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[6]
+	mi := &file_karasu_v1_trials_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +1024,7 @@ func (x *TrialEstimate) String() string {
 func (*TrialEstimate) ProtoMessage() {}
 
 func (x *TrialEstimate) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[6]
+	mi := &file_karasu_v1_trials_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +1037,7 @@ func (x *TrialEstimate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialEstimate.ProtoReflect.Descriptor instead.
 func (*TrialEstimate) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TrialEstimate) GetSeconds() float64 {
@@ -955,7 +1082,7 @@ type GetLogbookRequest struct {
 
 func (x *GetLogbookRequest) Reset() {
 	*x = GetLogbookRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[7]
+	mi := &file_karasu_v1_trials_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -967,7 +1094,7 @@ func (x *GetLogbookRequest) String() string {
 func (*GetLogbookRequest) ProtoMessage() {}
 
 func (x *GetLogbookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[7]
+	mi := &file_karasu_v1_trials_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -980,7 +1107,7 @@ func (x *GetLogbookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogbookRequest.ProtoReflect.Descriptor instead.
 func (*GetLogbookRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetLogbookRequest) GetJob() string {
@@ -1017,7 +1144,7 @@ type GetLogbookResponse struct {
 
 func (x *GetLogbookResponse) Reset() {
 	*x = GetLogbookResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[8]
+	mi := &file_karasu_v1_trials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1156,7 @@ func (x *GetLogbookResponse) String() string {
 func (*GetLogbookResponse) ProtoMessage() {}
 
 func (x *GetLogbookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[8]
+	mi := &file_karasu_v1_trials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1169,7 @@ func (x *GetLogbookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogbookResponse.ProtoReflect.Descriptor instead.
 func (*GetLogbookResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetLogbookResponse) GetLogbook() *Logbook {
@@ -1069,7 +1196,7 @@ type SaveSetupRequest struct {
 
 func (x *SaveSetupRequest) Reset() {
 	*x = SaveSetupRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[9]
+	mi := &file_karasu_v1_trials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1208,7 @@ func (x *SaveSetupRequest) String() string {
 func (*SaveSetupRequest) ProtoMessage() {}
 
 func (x *SaveSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[9]
+	mi := &file_karasu_v1_trials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1221,7 @@ func (x *SaveSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSetupRequest.ProtoReflect.Descriptor instead.
 func (*SaveSetupRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SaveSetupRequest) GetJob() string {
@@ -1119,7 +1246,7 @@ type SaveSetupResponse struct {
 
 func (x *SaveSetupResponse) Reset() {
 	*x = SaveSetupResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[10]
+	mi := &file_karasu_v1_trials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1258,7 @@ func (x *SaveSetupResponse) String() string {
 func (*SaveSetupResponse) ProtoMessage() {}
 
 func (x *SaveSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[10]
+	mi := &file_karasu_v1_trials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1271,7 @@ func (x *SaveSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSetupResponse.ProtoReflect.Descriptor instead.
 func (*SaveSetupResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{11}
 }
 
 type ReviewTrialsRequest struct {
@@ -1159,7 +1286,7 @@ type ReviewTrialsRequest struct {
 
 func (x *ReviewTrialsRequest) Reset() {
 	*x = ReviewTrialsRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[11]
+	mi := &file_karasu_v1_trials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1298,7 @@ func (x *ReviewTrialsRequest) String() string {
 func (*ReviewTrialsRequest) ProtoMessage() {}
 
 func (x *ReviewTrialsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[11]
+	mi := &file_karasu_v1_trials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1311,7 @@ func (x *ReviewTrialsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTrialsRequest.ProtoReflect.Descriptor instead.
 func (*ReviewTrialsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReviewTrialsRequest) GetJob() string {
@@ -1231,7 +1358,7 @@ type ReviewTrialsResponse struct {
 
 func (x *ReviewTrialsResponse) Reset() {
 	*x = ReviewTrialsResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[12]
+	mi := &file_karasu_v1_trials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1370,7 @@ func (x *ReviewTrialsResponse) String() string {
 func (*ReviewTrialsResponse) ProtoMessage() {}
 
 func (x *ReviewTrialsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[12]
+	mi := &file_karasu_v1_trials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1383,7 @@ func (x *ReviewTrialsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewTrialsResponse.ProtoReflect.Descriptor instead.
 func (*ReviewTrialsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{12}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReviewTrialsResponse) GetState() *SearchState {
@@ -1332,7 +1459,7 @@ type ClaimTrialRequest struct {
 
 func (x *ClaimTrialRequest) Reset() {
 	*x = ClaimTrialRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[13]
+	mi := &file_karasu_v1_trials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1471,7 @@ func (x *ClaimTrialRequest) String() string {
 func (*ClaimTrialRequest) ProtoMessage() {}
 
 func (x *ClaimTrialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[13]
+	mi := &file_karasu_v1_trials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1484,7 @@ func (x *ClaimTrialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimTrialRequest.ProtoReflect.Descriptor instead.
 func (*ClaimTrialRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{13}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClaimTrialRequest) GetJob() string {
@@ -1419,7 +1546,7 @@ type ClaimTrialResponse struct {
 
 func (x *ClaimTrialResponse) Reset() {
 	*x = ClaimTrialResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[14]
+	mi := &file_karasu_v1_trials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1558,7 @@ func (x *ClaimTrialResponse) String() string {
 func (*ClaimTrialResponse) ProtoMessage() {}
 
 func (x *ClaimTrialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[14]
+	mi := &file_karasu_v1_trials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1571,7 @@ func (x *ClaimTrialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimTrialResponse.ProtoReflect.Descriptor instead.
 func (*ClaimTrialResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClaimTrialResponse) GetEnd() TrialsEnd {
@@ -1492,7 +1619,7 @@ type SaveTrialRequest struct {
 
 func (x *SaveTrialRequest) Reset() {
 	*x = SaveTrialRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[15]
+	mi := &file_karasu_v1_trials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1631,7 @@ func (x *SaveTrialRequest) String() string {
 func (*SaveTrialRequest) ProtoMessage() {}
 
 func (x *SaveTrialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[15]
+	mi := &file_karasu_v1_trials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1644,7 @@ func (x *SaveTrialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveTrialRequest.ProtoReflect.Descriptor instead.
 func (*SaveTrialRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SaveTrialRequest) GetJob() string {
@@ -1542,7 +1669,7 @@ type SaveTrialResponse struct {
 
 func (x *SaveTrialResponse) Reset() {
 	*x = SaveTrialResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[16]
+	mi := &file_karasu_v1_trials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1681,7 @@ func (x *SaveTrialResponse) String() string {
 func (*SaveTrialResponse) ProtoMessage() {}
 
 func (x *SaveTrialResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[16]
+	mi := &file_karasu_v1_trials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1694,7 @@ func (x *SaveTrialResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveTrialResponse.ProtoReflect.Descriptor instead.
 func (*SaveTrialResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{17}
 }
 
 type EndTrialsRequest struct {
@@ -1579,13 +1706,15 @@ type EndTrialsRequest struct {
 	Futility string `protobuf:"bytes,3,opt,name=futility,proto3" json:"futility,omitempty"`
 	// No trial has completed with the client's command, so the unavailable sizes may be its fault, and are forgotten.
 	CommandUnproven bool `protobuf:"varint,4,opt,name=command_unproven,json=commandUnproven,proto3" json:"command_unproven,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent unless an error has ended the trials.
+	Failure       *TrialsFailure `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndTrialsRequest) Reset() {
 	*x = EndTrialsRequest{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[17]
+	mi := &file_karasu_v1_trials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1726,7 @@ func (x *EndTrialsRequest) String() string {
 func (*EndTrialsRequest) ProtoMessage() {}
 
 func (x *EndTrialsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[17]
+	mi := &file_karasu_v1_trials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1739,7 @@ func (x *EndTrialsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTrialsRequest.ProtoReflect.Descriptor instead.
 func (*EndTrialsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{17}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EndTrialsRequest) GetJob() string {
@@ -1641,6 +1770,13 @@ func (x *EndTrialsRequest) GetCommandUnproven() bool {
 	return false
 }
 
+func (x *EndTrialsRequest) GetFailure() *TrialsFailure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 type EndTrialsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in SearchState.
@@ -1651,7 +1787,7 @@ type EndTrialsResponse struct {
 
 func (x *EndTrialsResponse) Reset() {
 	*x = EndTrialsResponse{}
-	mi := &file_karasu_v1_trials_proto_msgTypes[18]
+	mi := &file_karasu_v1_trials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1799,7 @@ func (x *EndTrialsResponse) String() string {
 func (*EndTrialsResponse) ProtoMessage() {}
 
 func (x *EndTrialsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_trials_proto_msgTypes[18]
+	mi := &file_karasu_v1_trials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1812,7 @@ func (x *EndTrialsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndTrialsResponse.ProtoReflect.Descriptor instead.
 func (*EndTrialsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_trials_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndTrialsResponse) GetStopReason() string {
@@ -1690,7 +1826,7 @@ var File_karasu_v1_trials_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\n" +
-	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xfc\x02\n" +
+	"\x16karasu/v1/trials.proto\x12\tkarasu.v1\x1a\x13karasu/v1/api.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\"\xb1\x03\n" +
 	"\aLogbook\x12+\n" +
 	"\x05setup\x18\x01 \x01(\v2\x15.karasu.v1.TrialSetupR\x05setup\x12+\n" +
 	"\x05terms\x18\x02 \x01(\v2\x15.karasu.v1.TrialTermsR\x05terms\x12.\n" +
@@ -1698,10 +1834,15 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\aoutline\x18P \x01(\v2\x19.karasu.v1.CommandOutlineH\x00R\aoutline\x88\x01\x01\x12\x1a\n" +
 	"\brenewals\x18Q \x01(\rR\brenewals\x128\n" +
 	"\x15trials_before_version\x18\x8c\x01 \x01(\rH\x01R\x13trialsBeforeVersion\x88\x01\x01\x121\n" +
-	"\x14trials_before_change\x18\x8d\x01 \x01(\rR\x12trialsBeforeChangeB\n" +
+	"\x14trials_before_change\x18\x8d\x01 \x01(\rR\x12trialsBeforeChange\x123\n" +
+	"\afailure\x18\xaa\x01 \x01(\v2\x18.karasu.v1.TrialsFailureR\afailureB\n" +
 	"\n" +
 	"\b_outlineB\x18\n" +
-	"\x16_trials_before_version\"n\n" +
+	"\x16_trials_before_version\"\x9e\x01\n" +
+	"\rTrialsFailure\x120\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1c.karasu.v1.TrialsFailureKindR\x04kind\x12>\n" +
+	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x1b\n" +
+	"\texit_code\x18\x03 \x01(\rR\bexitCode\"n\n" +
 	"\n" +
 	"TrialSetup\x12\x16\n" +
 	"\x06sizing\x18\x01 \x01(\fR\x06sizing\x12\x1d\n" +
@@ -1823,15 +1964,21 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x10SaveTrialRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12,\n" +
 	"\x05trial\x18\x02 \x01(\v2\x16.karasu.v1.LoggedTrialR\x05trial\"\x13\n" +
-	"\x11SaveTrialResponse\"\x93\x01\n" +
+	"\x11SaveTrialResponse\"\xc7\x01\n" +
 	"\x10EndTrialsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12&\n" +
 	"\x03end\x18\x02 \x01(\x0e2\x14.karasu.v1.TrialsEndR\x03end\x12\x1a\n" +
 	"\bfutility\x18\x03 \x01(\tR\bfutility\x12)\n" +
-	"\x10command_unproven\x18\x04 \x01(\bR\x0fcommandUnproven\"4\n" +
+	"\x10command_unproven\x18\x04 \x01(\bR\x0fcommandUnproven\x122\n" +
+	"\afailure\x18\x05 \x01(\v2\x18.karasu.v1.TrialsFailureR\afailure\"4\n" +
 	"\x11EndTrialsResponse\x12\x1f\n" +
 	"\vstop_reason\x18\x01 \x01(\tR\n" +
-	"stopReason*v\n" +
+	"stopReason*\x9f\x01\n" +
+	"\x11TrialsFailureKind\x12#\n" +
+	"\x1fTRIALS_FAILURE_KIND_UNSPECIFIED\x10\x00\x12#\n" +
+	"\x1fTRIALS_FAILURE_KIND_NOT_STARTED\x10\x01\x12!\n" +
+	"\x1dTRIALS_FAILURE_KIND_DISRUPTED\x10\x02\x12\x1d\n" +
+	"\x19TRIALS_FAILURE_KIND_OTHER\x10\x03*v\n" +
 	"\n" +
 	"TrialPhase\x12\x1b\n" +
 	"\x17TRIAL_PHASE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -1868,91 +2015,97 @@ func file_karasu_v1_trials_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_trials_proto_rawDescData
 }
 
-var file_karasu_v1_trials_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_karasu_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_karasu_v1_trials_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_karasu_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_karasu_v1_trials_proto_goTypes = []any{
-	(TrialPhase)(0),              // 0: karasu.v1.TrialPhase
-	(TrialsEnd)(0),               // 1: karasu.v1.TrialsEnd
-	(*Logbook)(nil),              // 2: karasu.v1.Logbook
-	(*TrialSetup)(nil),           // 3: karasu.v1.TrialSetup
-	(*TrialTerms)(nil),           // 4: karasu.v1.TrialTerms
-	(*CommandOutline)(nil),       // 5: karasu.v1.CommandOutline
-	(*ScriptRequest)(nil),        // 6: karasu.v1.ScriptRequest
-	(*LoggedTrial)(nil),          // 7: karasu.v1.LoggedTrial
-	(*TrialEstimate)(nil),        // 8: karasu.v1.TrialEstimate
-	(*GetLogbookRequest)(nil),    // 9: karasu.v1.GetLogbookRequest
-	(*GetLogbookResponse)(nil),   // 10: karasu.v1.GetLogbookResponse
-	(*SaveSetupRequest)(nil),     // 11: karasu.v1.SaveSetupRequest
-	(*SaveSetupResponse)(nil),    // 12: karasu.v1.SaveSetupResponse
-	(*ReviewTrialsRequest)(nil),  // 13: karasu.v1.ReviewTrialsRequest
-	(*ReviewTrialsResponse)(nil), // 14: karasu.v1.ReviewTrialsResponse
-	(*ClaimTrialRequest)(nil),    // 15: karasu.v1.ClaimTrialRequest
-	(*ClaimTrialResponse)(nil),   // 16: karasu.v1.ClaimTrialResponse
-	(*SaveTrialRequest)(nil),     // 17: karasu.v1.SaveTrialRequest
-	(*SaveTrialResponse)(nil),    // 18: karasu.v1.SaveTrialResponse
-	(*EndTrialsRequest)(nil),     // 19: karasu.v1.EndTrialsRequest
-	(*EndTrialsResponse)(nil),    // 20: karasu.v1.EndTrialsResponse
-	nil,                          // 21: karasu.v1.ScriptRequest.BillingFactorsEntry
-	nil,                          // 22: karasu.v1.ScriptRequest.BillingRatesEntry
-	nil,                          // 23: karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	nil,                          // 24: karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	(*Configuration)(nil),        // 25: karasu.v1.Configuration
-	(*ResourceUsage)(nil),        // 26: karasu.v1.ResourceUsage
-	(*BillingRates)(nil),         // 27: karasu.v1.BillingRates
-	(Outcome)(0),                 // 28: karasu.v1.Outcome
-	(*SearchState)(nil),          // 29: karasu.v1.SearchState
-	(*SearchStep)(nil),           // 30: karasu.v1.SearchStep
+	(TrialsFailureKind)(0),       // 0: karasu.v1.TrialsFailureKind
+	(TrialPhase)(0),              // 1: karasu.v1.TrialPhase
+	(TrialsEnd)(0),               // 2: karasu.v1.TrialsEnd
+	(*Logbook)(nil),              // 3: karasu.v1.Logbook
+	(*TrialsFailure)(nil),        // 4: karasu.v1.TrialsFailure
+	(*TrialSetup)(nil),           // 5: karasu.v1.TrialSetup
+	(*TrialTerms)(nil),           // 6: karasu.v1.TrialTerms
+	(*CommandOutline)(nil),       // 7: karasu.v1.CommandOutline
+	(*ScriptRequest)(nil),        // 8: karasu.v1.ScriptRequest
+	(*LoggedTrial)(nil),          // 9: karasu.v1.LoggedTrial
+	(*TrialEstimate)(nil),        // 10: karasu.v1.TrialEstimate
+	(*GetLogbookRequest)(nil),    // 11: karasu.v1.GetLogbookRequest
+	(*GetLogbookResponse)(nil),   // 12: karasu.v1.GetLogbookResponse
+	(*SaveSetupRequest)(nil),     // 13: karasu.v1.SaveSetupRequest
+	(*SaveSetupResponse)(nil),    // 14: karasu.v1.SaveSetupResponse
+	(*ReviewTrialsRequest)(nil),  // 15: karasu.v1.ReviewTrialsRequest
+	(*ReviewTrialsResponse)(nil), // 16: karasu.v1.ReviewTrialsResponse
+	(*ClaimTrialRequest)(nil),    // 17: karasu.v1.ClaimTrialRequest
+	(*ClaimTrialResponse)(nil),   // 18: karasu.v1.ClaimTrialResponse
+	(*SaveTrialRequest)(nil),     // 19: karasu.v1.SaveTrialRequest
+	(*SaveTrialResponse)(nil),    // 20: karasu.v1.SaveTrialResponse
+	(*EndTrialsRequest)(nil),     // 21: karasu.v1.EndTrialsRequest
+	(*EndTrialsResponse)(nil),    // 22: karasu.v1.EndTrialsResponse
+	nil,                          // 23: karasu.v1.ScriptRequest.BillingFactorsEntry
+	nil,                          // 24: karasu.v1.ScriptRequest.BillingRatesEntry
+	nil,                          // 25: karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	nil,                          // 26: karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	(*Configuration)(nil),        // 27: karasu.v1.Configuration
+	(*ResourceUsage)(nil),        // 28: karasu.v1.ResourceUsage
+	(*BillingRates)(nil),         // 29: karasu.v1.BillingRates
+	(Outcome)(0),                 // 30: karasu.v1.Outcome
+	(*SearchState)(nil),          // 31: karasu.v1.SearchState
+	(*SearchStep)(nil),           // 32: karasu.v1.SearchStep
 }
 var file_karasu_v1_trials_proto_depIdxs = []int32{
-	3,  // 0: karasu.v1.Logbook.setup:type_name -> karasu.v1.TrialSetup
-	4,  // 1: karasu.v1.Logbook.terms:type_name -> karasu.v1.TrialTerms
-	7,  // 2: karasu.v1.Logbook.trials:type_name -> karasu.v1.LoggedTrial
-	5,  // 3: karasu.v1.Logbook.outline:type_name -> karasu.v1.CommandOutline
-	25, // 4: karasu.v1.TrialTerms.unavailable:type_name -> karasu.v1.Configuration
-	6,  // 5: karasu.v1.TrialTerms.script:type_name -> karasu.v1.ScriptRequest
-	25, // 6: karasu.v1.TrialTerms.baseline:type_name -> karasu.v1.Configuration
-	25, // 7: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
-	5,  // 8: karasu.v1.TrialTerms.outline:type_name -> karasu.v1.CommandOutline
-	26, // 9: karasu.v1.TrialTerms.usages:type_name -> karasu.v1.ResourceUsage
-	27, // 10: karasu.v1.TrialTerms.billing:type_name -> karasu.v1.BillingRates
-	21, // 11: karasu.v1.ScriptRequest.billing_factors:type_name -> karasu.v1.ScriptRequest.BillingFactorsEntry
-	22, // 12: karasu.v1.ScriptRequest.billing_rates:type_name -> karasu.v1.ScriptRequest.BillingRatesEntry
-	0,  // 13: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
-	25, // 14: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
-	8,  // 15: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
-	28, // 16: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
-	2,  // 17: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
-	23, // 18: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
-	3,  // 19: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
-	4,  // 20: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
-	29, // 21: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
-	25, // 22: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
-	30, // 23: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
-	24, // 24: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
-	7,  // 25: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
-	7,  // 26: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
-	4,  // 27: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
-	1,  // 28: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
-	7,  // 29: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
-	7,  // 30: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
-	1,  // 31: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
-	9,  // 32: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
-	11, // 33: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
-	13, // 34: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
-	15, // 35: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
-	17, // 36: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
-	19, // 37: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
-	10, // 38: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
-	12, // 39: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
-	14, // 40: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
-	16, // 41: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
-	18, // 42: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
-	20, // 43: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
-	38, // [38:44] is the sub-list for method output_type
-	32, // [32:38] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	5,  // 0: karasu.v1.Logbook.setup:type_name -> karasu.v1.TrialSetup
+	6,  // 1: karasu.v1.Logbook.terms:type_name -> karasu.v1.TrialTerms
+	9,  // 2: karasu.v1.Logbook.trials:type_name -> karasu.v1.LoggedTrial
+	7,  // 3: karasu.v1.Logbook.outline:type_name -> karasu.v1.CommandOutline
+	4,  // 4: karasu.v1.Logbook.failure:type_name -> karasu.v1.TrialsFailure
+	0,  // 5: karasu.v1.TrialsFailure.kind:type_name -> karasu.v1.TrialsFailureKind
+	27, // 6: karasu.v1.TrialsFailure.configuration:type_name -> karasu.v1.Configuration
+	27, // 7: karasu.v1.TrialTerms.unavailable:type_name -> karasu.v1.Configuration
+	8,  // 8: karasu.v1.TrialTerms.script:type_name -> karasu.v1.ScriptRequest
+	27, // 9: karasu.v1.TrialTerms.baseline:type_name -> karasu.v1.Configuration
+	27, // 10: karasu.v1.TrialTerms.control_size:type_name -> karasu.v1.Configuration
+	7,  // 11: karasu.v1.TrialTerms.outline:type_name -> karasu.v1.CommandOutline
+	28, // 12: karasu.v1.TrialTerms.usages:type_name -> karasu.v1.ResourceUsage
+	29, // 13: karasu.v1.TrialTerms.billing:type_name -> karasu.v1.BillingRates
+	23, // 14: karasu.v1.ScriptRequest.billing_factors:type_name -> karasu.v1.ScriptRequest.BillingFactorsEntry
+	24, // 15: karasu.v1.ScriptRequest.billing_rates:type_name -> karasu.v1.ScriptRequest.BillingRatesEntry
+	1,  // 16: karasu.v1.LoggedTrial.phase:type_name -> karasu.v1.TrialPhase
+	27, // 17: karasu.v1.LoggedTrial.configuration:type_name -> karasu.v1.Configuration
+	10, // 18: karasu.v1.LoggedTrial.estimate:type_name -> karasu.v1.TrialEstimate
+	30, // 19: karasu.v1.LoggedTrial.outcome:type_name -> karasu.v1.Outcome
+	3,  // 20: karasu.v1.GetLogbookResponse.logbook:type_name -> karasu.v1.Logbook
+	25, // 21: karasu.v1.GetLogbookResponse.silent_seconds:type_name -> karasu.v1.GetLogbookResponse.SilentSecondsEntry
+	5,  // 22: karasu.v1.SaveSetupRequest.setup:type_name -> karasu.v1.TrialSetup
+	6,  // 23: karasu.v1.ReviewTrialsRequest.terms:type_name -> karasu.v1.TrialTerms
+	31, // 24: karasu.v1.ReviewTrialsResponse.state:type_name -> karasu.v1.SearchState
+	27, // 25: karasu.v1.ReviewTrialsResponse.listed:type_name -> karasu.v1.Configuration
+	32, // 26: karasu.v1.ReviewTrialsResponse.best:type_name -> karasu.v1.SearchStep
+	26, // 27: karasu.v1.ReviewTrialsResponse.stop_after_seconds:type_name -> karasu.v1.ReviewTrialsResponse.StopAfterSecondsEntry
+	9,  // 28: karasu.v1.ReviewTrialsResponse.released:type_name -> karasu.v1.LoggedTrial
+	9,  // 29: karasu.v1.ReviewTrialsResponse.timed_out:type_name -> karasu.v1.LoggedTrial
+	6,  // 30: karasu.v1.ClaimTrialRequest.terms:type_name -> karasu.v1.TrialTerms
+	2,  // 31: karasu.v1.ClaimTrialResponse.end:type_name -> karasu.v1.TrialsEnd
+	9,  // 32: karasu.v1.ClaimTrialResponse.trial:type_name -> karasu.v1.LoggedTrial
+	9,  // 33: karasu.v1.SaveTrialRequest.trial:type_name -> karasu.v1.LoggedTrial
+	2,  // 34: karasu.v1.EndTrialsRequest.end:type_name -> karasu.v1.TrialsEnd
+	4,  // 35: karasu.v1.EndTrialsRequest.failure:type_name -> karasu.v1.TrialsFailure
+	11, // 36: karasu.v1.TrialService.GetLogbook:input_type -> karasu.v1.GetLogbookRequest
+	13, // 37: karasu.v1.TrialService.SaveSetup:input_type -> karasu.v1.SaveSetupRequest
+	15, // 38: karasu.v1.TrialService.ReviewTrials:input_type -> karasu.v1.ReviewTrialsRequest
+	17, // 39: karasu.v1.TrialService.ClaimTrial:input_type -> karasu.v1.ClaimTrialRequest
+	19, // 40: karasu.v1.TrialService.SaveTrial:input_type -> karasu.v1.SaveTrialRequest
+	21, // 41: karasu.v1.TrialService.EndTrials:input_type -> karasu.v1.EndTrialsRequest
+	12, // 42: karasu.v1.TrialService.GetLogbook:output_type -> karasu.v1.GetLogbookResponse
+	14, // 43: karasu.v1.TrialService.SaveSetup:output_type -> karasu.v1.SaveSetupResponse
+	16, // 44: karasu.v1.TrialService.ReviewTrials:output_type -> karasu.v1.ReviewTrialsResponse
+	18, // 45: karasu.v1.TrialService.ClaimTrial:output_type -> karasu.v1.ClaimTrialResponse
+	20, // 46: karasu.v1.TrialService.SaveTrial:output_type -> karasu.v1.SaveTrialResponse
+	22, // 47: karasu.v1.TrialService.EndTrials:output_type -> karasu.v1.EndTrialsResponse
+	42, // [42:48] is the sub-list for method output_type
+	36, // [36:42] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_trials_proto_init() }
@@ -1964,14 +2117,14 @@ func file_karasu_v1_trials_proto_init() {
 	file_karasu_v1_pricing_proto_init()
 	file_karasu_v1_production_proto_init()
 	file_karasu_v1_trials_proto_msgTypes[0].OneofWrappers = []any{}
-	file_karasu_v1_trials_proto_msgTypes[2].OneofWrappers = []any{}
+	file_karasu_v1_trials_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_trials_proto_rawDesc), len(file_karasu_v1_trials_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   23,
+			NumEnums:      3,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -70,7 +70,7 @@ trial is not expected to pay off or a limit is reached. The job must be safe to 
 spark-submit gets executor options, and sbatch, srun and salloc get a number of nodes, tasks,
 cores or GPUs. Any other command must apply {nodes}, {ranks} or {machine_type} in its
 arguments, and wait for its job. The same command resumes an interrupted search. If the last
-trial does not complete, a closing run on the result writes the job's output again.
+trial does not complete, a closing run writes the job's output again.
 
 Examples:
 
@@ -238,7 +238,7 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
 		Limits: trials.Limits{
 			Runs: c.maxRuns(), HasDefaultRuns: c.MaxRuns == nil, MinRuns: c.MinRuns, Repeats: c.Repeats, Parallel: c.Parallel,
-			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), IsCostPerVersion: c.statedLimit() == "", StopsAtCost: c.stopsAtCost(launcher),
+			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), HasDefaultCost: c.statedLimit() == "", StopsAtCost: c.stopsAtCost(launcher),
 		},
 		Note: oneLineNotes(a), CountsCoreHours: c.asked.GetObjective() == "core-hours",
 		IsBrief: progress.isBrief, Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),

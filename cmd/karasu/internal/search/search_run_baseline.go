@@ -89,6 +89,22 @@ func (c searchRunCmd) statedBaseline(launcher *wrapper.Launcher) *karasuv1.Confi
 	return nil
 }
 
+// ownSize returns the size on which the job runs without a result of its search, or nil if that is unknown.
+func (c searchRunCmd) ownSize(a *cmdutil.App, r trials.Result) *karasuv1.Configuration {
+	if stated := c.statedBaseline(r.Launcher); stated != nil {
+		return stated
+	}
+	if tuning, _ := tuningOf(a, c.Job); tuning.GetBaseline() != nil { // most jobs have none yet
+		return tuning.GetBaseline()
+	}
+	for _, step := range r.State.GetSteps() {
+		if run := step.GetRun(); !run.GetTrial() && run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
+			return run.GetConfiguration()
+		}
+	}
+	return nil
+}
+
 // compared returns the baseline's configuration. The search must have a completed run.
 func (c searchRunCmd) compared(launcher *wrapper.Launcher, r trials.Result) (_ *karasuv1.Configuration, fromUser bool) {
 	if stated := c.statedBaseline(launcher); stated != nil {

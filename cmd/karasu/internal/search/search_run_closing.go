@@ -12,14 +12,20 @@ import (
 	"github.com/karasu-project/karasu/store/wire"
 )
 
-// leaveJobWhole makes a closing run if the search's trials have left the job's output incomplete. A search without
-// a result has no size for it, and fails in any case.
+// leaveJobWhole makes a closing run if the search's trials have left the job's output incomplete. It makes none
+// after a signal, or an error such as a cancelled trial, since the job may then be unwanted or still running.
 func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *trials.Result, failure error) error {
 	hasResult := failure == nil && r.Signal == nil && r.Best != nil
+	hasEndedByItself := r.Signal == nil && (failure == nil || trials.HasGivenUp(failure))
 	switch {
 	case hasResult && r.IsOutputIncomplete:
 		handed, _ := c.productionSize(a, *r) // the best size completes the output too
 		return runner.Close(a.Ctx, r, handed.Size, trials.LastDidNotComplete)
+	case hasEndedByItself && r.IsOutputIncomplete:
+		// The search fails in any case, and its own error comes last.
+		if err := runner.CloseOnOwnSize(a.Ctx, r, c.ownSize(a, *r)); err != nil {
+			a.Note("%s", cmdutil.OneLine(err.Error()))
+		}
 	case r.IsOutputIncomplete:
 		a.Note("%v, because %s", trials.ErrIncompleteOutput, trials.LastDidNotComplete)
 	case hasResult && r.LastRanOn != nil && r.State.GetInDoubt():

@@ -54,8 +54,11 @@ func (r *Runner) costLimit() End {
 	return CoreHourLimit
 }
 
-// costLeft returns what that limit leaves after the trials that have ended, in the unit of [Spending]. It may be +Inf.
+// costLeft returns what a stated limit leaves after the trials that have ended, in the unit of [Spending], or +Inf.
 func (r *Runner) costLeft() float64 {
+	if r.Limits.HasDefaultCost {
+		return math.Inf(1)
+	}
 	limit := cmp.Or(r.Limits.CoreHours, math.Inf(1))
 	if Priced(r.state) {
 		limit = r.Limits.USD

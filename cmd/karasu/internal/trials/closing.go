@@ -17,7 +17,8 @@ import (
 )
 
 // A job that is safe to repeat is not safe to abandon: a trial that is stopped or fails may have emptied the job's real
-// output. If such a trial has ended last, a closing run writes that output again.
+// output. If such a trial has ended last, and production has not completed the job since, a closing run writes that
+// output again.
 //
 // A closing run is paid for, but it is not a measurement. It may find the checkpoint of the trial before it, and a
 // further run would reopen a search that has ended. It therefore has no claim, and the daemon gets only its cost.
@@ -37,46 +38,46 @@ const (
 	LastIsInDoubt      ClosingCause = "the last trial is in doubt"
 )
 
-// lastWriters returns the runs that may have written the job's output last. Of those that ended while no command
-// was watching, any may have. There are none if each trial has its own output.
-func (r *Runner) lastWriters() []*trial {
-	if hasOwnOutput := r.Short != nil || r.Launch.Launcher.NamesTrial(); hasOwnOutput {
-		return nil
-	}
-	ran := slices.DeleteFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool { return t.SeenEnded.IsZero() || r.neverRan(t) })
-	if len(ran) == 0 {
-		return nil
-	}
-	last := slices.MaxFunc(ran, func(a, b *trial) int { return a.SeenEnded.Compare(b.SeenEnded) }).SeenEnded
-	return slices.DeleteFunc(ran, func(t *trial) bool { return !t.SeenEnded.Equal(last) })
-}
-
-// describeOutput notes in a result which run has written the job's output.
-func (r *Runner) describeOutput(result *Result) {
-	for _, t := range r.lastWriters() {
-		result.LastRanOn = wire.FromConfiguration(t.Configuration)
-		result.IsOutputIncomplete = result.IsOutputIncomplete || !t.hasCompleted()
-	}
-}
-
-// neverRan reports whether a trial cannot have touched the job's files.
-func (r *Runner) neverRan(t *trial) bool {
-	tookNoTime := t.ending.WallSeconds+t.ending.HeldSeconds() == 0
-	return r.lackedMachines(t) || t.ending.Kind == wrapper.NeverLaunched || t.ending.Kind == wrapper.NotStarted && tookNoTime
-}
-
-func (t *trial) hasCompleted() bool {
-	return t.ending.Kind == wrapper.Completed && !t.ending.LeftRunning
-}
-
 // Close makes the closing run of a search that has a result, and adds it to that. size is the one that production gets, and
 // may be nil. The error wraps [ErrIncompleteOutput]. It is nil after a signal, which the result then has.
 func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Configuration, cause ClosingCause) error {
-	ctx = context.WithoutCancel(ctx) // an interrupted run is still recorded
 	c := configuration(result.Best.GetRun().GetConfiguration())
 	if wanted := configuration(size); size != nil && r.canApply(wanted, c) {
 		c = wanted
 	}
+	return r.closeOn(ctx, result, c, cause, r.Repeat+" to try it again")
+}
+
+// CloseOnOwnSize is [Runner.Close] for a search without a result, whose last trial did not complete. own may be nil.
+func (r *Runner) CloseOnOwnSize(ctx context.Context, result *Result, own *karasuv1.Configuration) error {
+	c := configuration(own)
+	var obstacle string
+	switch {
+	case own == nil:
+		obstacle = "the job has no known size of its own for a closing run; state one with --baseline"
+	case r.hasFailedOn(c):
+		obstacle = fmt.Sprintf("the job has not completed on its own size, %s, either", c)
+	case r.excluded(c) || slices.Contains(r.lacking, c.MachineType) || !r.canApply(c, configuration(result.LastRanOn)):
+		obstacle = fmt.Sprintf("this command cannot run the job on its own size, %s", c)
+	default:
+		return r.closeOn(ctx, result, c, LastDidNotComplete, "correct the job, and run it yourself")
+	}
+	return fmt.Errorf("%w, because %s and %s", ErrIncompleteOutput, LastDidNotComplete, obstacle)
+}
+
+// hasFailedOn reports whether a trial or a closing run has failed on a size, has timed out there or could not start.
+// Such a job may be broken, and a closing run that hangs would never be stopped.
+func (r *Runner) hasFailedOn(c model.Configuration) bool {
+	return slices.ContainsFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool {
+		isOutdated := t.Uncounted || t.inherited && r.neverRan(t)
+		kind := t.ending.Kind
+		return t.Configuration == c && !isOutdated && (kind == wrapper.Failed || kind == wrapper.Stopped || kind == wrapper.NotStarted)
+	})
+}
+
+// closeOn makes a closing run. remedy is the advice if that does not complete.
+func (r *Runner) closeOn(ctx context.Context, result *Result, c model.Configuration, cause ClosingCause, remedy string) error {
+	ctx = context.WithoutCancel(ctx) // an interrupted run is still recorded
 	t, err := r.startClosing(ctx, c, result.Best, cause)
 	if t != nil {
 		err = r.finishClosing(ctx, t)
@@ -89,7 +90,7 @@ func (r *Runner) Close(ctx context.Context, result *Result, size *karasuv1.Confi
 		err = cmp.Or(err, r.updateSpending(ctx, result))
 	}
 	if err == nil && !t.hasCompleted() {
-		err = fmt.Errorf("the closing run on %s did not complete (%s)%s; %s to try it again", c, cmp.Or(t.ending.Note, string(t.ending.Kind)), seeOutput(t), r.Repeat)
+		err = fmt.Errorf("the closing run on %s did not complete (%s)%s; %s", c, cmp.Or(t.ending.Note, string(t.ending.Kind)), seeOutput(t), remedy)
 	}
 	if err != nil && result.IsOutputIncomplete {
 		return fmt.Errorf("%w, because %s and %w", ErrIncompleteOutput, cause, err)
@@ -128,7 +129,7 @@ func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *
 	return t, nil
 }
 
-// closingLaunch stops the run only at the limit on cost, since its purpose is to complete.
+// closingLaunch stops the run only at a stated limit on cost, since its purpose is to complete.
 func (r *Runner) closingLaunch(t *trial) wrapper.Launch {
 	launch := r.Launch
 	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
@@ -139,7 +140,7 @@ func (r *Runner) closingLaunch(t *trial) wrapper.Launch {
 }
 
 // estimateClosing goes by the latest completed run on a size, or else by its forecast. A size that is no candidate has
-// neither, and is assumed to take as long as the best run.
+// neither, and is assumed to take as long as the best run, or without one as was expected of the last trial.
 func (r *Runner) estimateClosing(ctx context.Context, c model.Configuration, best *karasuv1.SearchStep) (estimate, error) {
 	priced := Priced(r.state)
 	of := func(seconds, cost float64) estimate {
@@ -162,6 +163,11 @@ func (r *Runner) estimateClosing(ctx context.Context, c model.Configuration, bes
 		default:
 			return of(p.GetRuntimeSeconds(), p.GetCoreHours()), nil
 		}
+	}
+	if best == nil {
+		last := r.lastWriters()[0]
+		e, ratio := last.Estimate, float64(c.ScaleOut)/float64(last.Configuration.ScaleOut)
+		return estimate{Seconds: e.Seconds, Cost: max(ratio, 1) * e.Cost, CostPerSecond: ratio * e.CostPerSecond}, nil
 	}
 	growth := max(float64(c.ScaleOut)/float64(best.GetRun().GetConfiguration().GetScaleOut()), 1)
 	return of(best.GetRun().GetRuntimeSeconds(), growth*CostOf(best, priced)), nil

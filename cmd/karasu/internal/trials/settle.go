@@ -207,7 +207,8 @@ func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 		r.Note("the trial on %s does not count, because %s", c, why)
 		r.disruptions++
 		if r.disruptions >= maxDisruptions {
-			return fmt.Errorf("%d trials in a row were preempted, requeued, lost a node or could not be timed; %s to resume the search", r.disruptions, r.Repeat)
+			return t.giveUp(karasuv1.TrialsFailureKind_TRIALS_FAILURE_KIND_DISRUPTED,
+				fmt.Errorf("%d trials in a row were preempted, requeued, lost a node or could not be timed; %s to resume the search", r.disruptions, r.Repeat))
 		}
 		return nil
 	case wrapper.Lost:
@@ -273,7 +274,7 @@ func (r *Runner) refuse(t *trial, why string) error {
 	if own := r.Launch.Launcher.Own; r.mayBeTooSmall(t) {
 		remedy = fmt.Sprintf("if the script works on its own size, %d, it may have %s; if it only needs more memory, list larger sizes with --nodes", own.ScaleOut, fixedSize)
 	}
-	failure := fmt.Errorf("%s; %s", problem, remedy)
+	failure := t.giveUp(karasuv1.TrialsFailureKind_TRIALS_FAILURE_KIND_NOT_STARTED, fmt.Errorf("%s; %s", problem, remedy))
 	r.neverStarted = cmp.Or(r.neverStarted, failure)
 	if r.isStudy() && t.crashed() {
 		// A program with a master and workers needs two tasks, so one more size is worth a try.

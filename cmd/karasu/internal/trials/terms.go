@@ -27,8 +27,8 @@ type Limits struct {
 	USD float64
 	// CoreHours takes its place without prices. 0 is no limit.
 	CoreHours float64
-	// IsCostPerVersion is true if the user has stated neither.
-	IsCostPerVersion bool
+	// HasDefaultCost is true if the user has stated neither. The limit then only keeps trials from starting.
+	HasDefaultCost bool
 	// StopsAtCost is true if a trial is ended at that limit, although its launcher is not stoppable. Only one may run at a time.
 	StopsAtCost bool
 	// Repeats is the number of runs that each deciding size gets.
@@ -45,7 +45,7 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
 	}
 	terms.ChangedCommand, terms.Outline = r.changedCommand(), launcher.Outline()
-	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.IsCostPerVersion
+	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.HasDefaultCost
 	terms.MaxCoreHours, terms.Repeats = r.Limits.CoreHours, count(r.Limits.Repeats)
 	terms.RepeatsForPublication = r.state.GetSettings().GetWorkload().GetInfrastructure() == catalog.Hosts && r.Limits.Runs >= share.DefaultMinimumRuns
 	if r.Short != nil {

@@ -6,7 +6,6 @@
 package trials
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -258,7 +257,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	}
 	result.Unit, result.Rates = r.Unit(), r.rates()
 	result.Lacking, result.Killed = r.lackingTypes(), r.killedSizes()
-	r.describeOutput(&result)
+	r.describeOutput(ctx, &result)
 	if result.End == CostLimit {
 		result.End = r.costLimit()
 	}
@@ -268,7 +267,9 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	if end != noEnd {
 		r.noteOtherClaims()
 	}
-	request := &karasuv1.EndTrialsRequest{Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: r.doubtsCommand()}
+	request := &karasuv1.EndTrialsRequest{
+		Job: r.job(), End: end, Futility: strings.ToValidUTF8(futile.reason, "?"), CommandUnproven: r.doubtsCommand(), Failure: r.storedFailure(),
+	}
 	res, err := r.Logbook.Director.EndTrials(ctx, connect.NewRequest(request))
 	if err == nil && result.End.IsLimit() && report.IsRemeasuring(r.state) {
 		err = r.refresh(ctx) // the limit may have ended the check
@@ -276,6 +277,7 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	}
 	if err == nil {
 		r.state.StopReason = res.Msg.GetStopReason() + futile.pointer
+		r.state.Problem = "" // it is that of an earlier command
 	} else if r.signal == nil { // a logout may have ended the daemon too
 		r.fail(err)
 	}
@@ -335,14 +337,6 @@ func (r *Runner) await(t *trial) {
 		t.ending, t.unreadable = t.Wait()
 		r.ended <- t
 	}()
-}
-
-// fail keeps the first error. Running trials may finish, because they are paid for.
-func (r *Runner) fail(err error) {
-	if err != nil && r.failure == nil && len(r.running) > 0 {
-		r.Note("after an error, no further trial starts; waiting for those that are running")
-	}
-	r.failure = cmp.Or(r.failure, err)
 }
 
 func (r *Runner) forward(s os.Signal) {
