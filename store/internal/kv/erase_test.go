@@ -117,19 +117,30 @@ func TestErasedDataLeavesTheFilesAtTheNextStart(t *testing.T) {
 func TestErasingReachesEveryTableOfTheLastLevel(t *testing.T) {
 	t.Parallel()
 	d := open(t, t.TempDir(), Options{})
-	for i := range 48 {
-		set(t, d, fmt.Sprintf("k%02d", i), string(secret(i, 400<<10)))
+	// Badger ends a table once enough of its blocks have been compressed, which lags on a busy machine. With small
+	// values, the waiting blocks add little to a table.
+	const values, perTransaction, size = 4000, 200, 5 << 10
+	for first := 0; first < values; first += perTransaction {
+		err := d.Update(func(txn *Txn) (err error) {
+			for i := first; i < first+perTransaction; i++ {
+				err = errors.Join(err, txn.Set(fmt.Appendf(nil, "k%04d", i), secret(i, size)))
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 	reader := d.b.NewTransaction(false)
-	erase(t, d, "k20")
+	erase(t, d, "k1700")
 	err := d.rewriteTables()
 	reader.Discard()
-	gone := secret(20, 400<<10)
+	gone := secret(1700, size)
 	if err != nil || len(d.b.Tables()) < 5 || len(filesWith(t, d.Dir(), gone)) == 0 {
 		t.Fatalf("want the value in one of several tables, and got %d tables (%v)", len(d.b.Tables()), err)
 	}
 	d = restart(t, d, Options{})
-	if files, n := filesWith(t, d.Dir(), gone), len(contents(t, d)); len(files) > 0 || n != 47 {
+	if files, n := filesWith(t, d.Dir(), gone), len(contents(t, d)); len(files) > 0 || n != values-1 {
 		t.Errorf("%d keys remain, and the deleted value is in %v", n, files)
 	}
 }
