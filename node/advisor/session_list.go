@@ -1,6 +1,7 @@
 package advisor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -70,6 +71,7 @@ func (a *Advisor) listed(ctx context.Context, t *session) (*karasuv1.SearchState
 	state.UnmeasuredCommand = t.CommandPhase() == searches.Unmeasured
 	described := &karasuv1.SearchState{Next: &karasuv1.Suggestion{Stop: t.Result.Stopped, Advice: t.Result.Advice}}
 	t.Describe(described)
+	state.Problem = cmp.Or(state.GetProblem(), described.GetProblem())
 	state.StopReason, state.Claims = described.GetStopReason(), jobs.FromConfigurations(slices.Concat(t.Claims, t.RepeatClaims))
 	state.Steps, _ = a.steps(e, p, known)
 	if known.Incumbent >= 0 {

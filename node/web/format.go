@@ -119,6 +119,8 @@ func instant(v any) (t time.Time) {
 		t, _ = time.Parse(time.RFC3339, v)
 	case int64:
 		t = time.UnixMilli(v)
+	case float64:
+		t = time.UnixMilli(int64(v))
 	case *timestamppb.Timestamp:
 		if v != nil {
 			t = v.AsTime()

@@ -52,3 +52,11 @@ func FuzzForm(f *testing.F) {
 		}
 	})
 }
+
+func TestATimeIsShownInEachFormOfTheAPI(t *testing.T) {
+	for _, v := range []any{"2027-01-08T12:30:00Z", int64(1799411400000), 1799411400000.0} {
+		if got := when(v); got != "2027-01-08 12:30" {
+			t.Errorf("%v is shown as %q", v, got)
+		}
+	}
+}

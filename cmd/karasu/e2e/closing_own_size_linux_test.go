@@ -131,6 +131,7 @@ func TestTheStatusShowsThatNoTrialCouldStart(t *testing.T) {
 	o.stop()
 	o.start()
 	user.types("search status --job broken", "", 0, "Failed: "+failure)
+	user.types("search list", "", 0, "broken: "+failure)
 	var status struct{ State struct{ Problem string } }
 	if o.query(&status, "search", "status", "--job", "broken"); !strings.HasPrefix(status.State.Problem, failure) {
 		t.Errorf("the JSON has %+v", status)

@@ -2901,7 +2901,7 @@ type SearchState struct {
 	Front []*SearchStep `protobuf:"bytes,8,rep,name=front,proto3" json:"front,omitempty"`
 	// Configurations that were claimed and not reported yet.
 	Claims []*Configuration `protobuf:"bytes,9,rep,name=claims,proto3" json:"claims,omitempty"`
-	// In a list, why the search cannot go on as it was begun; empty where it can.
+	// Why the search cannot go on as it was begun, or the error that has ended its command; empty otherwise.
 	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
 	// Absent unless the job has a completed run.
 	JobModel *JobModel `protobuf:"bytes,11,opt,name=job_model,json=jobModel,proto3" json:"job_model,omitempty"`
@@ -4767,7 +4767,7 @@ type RecommendResponse struct {
 	CostBasis string `protobuf:"bytes,13,opt,name=cost_basis,json=costBasis,proto3" json:"cost_basis,omitempty"`
 	// The configurations of predictions and front on which the job has completed; the others are trials.
 	Tried []*Configuration `protobuf:"bytes,14,rep,name=tried,proto3" json:"tried,omitempty"`
-	// The probability from which a configuration counts as meeting target and budget.
+	// The probability from which a configuration counts as meeting target and budget, as in the answer.
 	Confidence float64 `protobuf:"fixed64,15,opt,name=confidence,proto3" json:"confidence,omitempty"`
 	// Prediction of the configuration of the latest completed run, if that is a candidate.
 	Latest *Prediction `protobuf:"bytes,16,opt,name=latest,proto3" json:"latest,omitempty"`

@@ -1,13 +1,13 @@
 package search
 
 import (
-	"strings"
 	"fmt"
+	"strings"
 
-	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
