@@ -159,6 +159,10 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 		}
 	}
 	j := sizing.Assess(request)
+	// A job that has only trials is taken to run on their best size, unless its owner has given it another.
+	if tuned := s.source.Summary(w.Job).GetStatus(); !tuned.GetFollowsStudy() {
+		j = onKeptSize(j, request, jobs.Configuration(tuned.GetBaseline()))
+	}
 	a := &analysis{job: j, advice: j.Advise(j.Candidates())}
 	if s.doubtsOfLogs != nil {
 		standing = s.standingOfLogs(ctx, j)
