@@ -61,7 +61,10 @@ func TestASearchInDoubtHasNoResultUntilItsRunsAreConfirmed(t *testing.T) {
 		inProduction[i].Configuration.ScaleOut = 16
 	}
 	d.store(t, inProduction)
-	for job, lead := range map[string]string{"new": "No size is recommended", "kept": "Keep 16 × m5.xlarge"} {
+	for job, lead := range map[string]string{
+		"new":  "Use 16 × m5.xlarge for now, although the job's runs are in doubt. That is its slowest size, since it may have ended early on the faster ones.",
+		"kept": "Keep 16 × m5.xlarge, because the job's runs are in doubt.",
+	} {
 		call(t, d.api.StartSearch, &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{
 			Workload:     &karasuv1.Workload{Job: job, Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sql"},
 			MachineTypes: []string{"m5.xlarge"}, ScaleOuts: []uint32{2, 4, 8, 16},
@@ -79,7 +82,7 @@ func TestASearchInDoubtHasNoResultUntilItsRunsAreConfirmed(t *testing.T) {
 			if strings.Contains(tile, "2 × m5.xlarge") == isInDoubt || strings.Contains(body, ">best<") == isInDoubt {
 				t.Errorf("%s, in doubt: %t; the tile or the badge is wrong: %s", job, isInDoubt, tile)
 			}
-			headline := lead + ", because the job's runs are in doubt. They suggest 2 × m5.xlarge."
+			headline := lead + " They suggest 2 × m5.xlarge."
 			if text := user.text(t, page, "<main", "</main>"); strings.Contains(text, headline) != isInDoubt {
 				t.Errorf("%s, in doubt: %t; the page says: %s", job, isInDoubt, text)
 			}

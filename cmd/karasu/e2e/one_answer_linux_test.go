@@ -78,6 +78,7 @@ func TestEveryOutletNamesOneSize(t *testing.T) {
 				if err := protojson.Unmarshal([]byte(o.must(q.command("--json")...)), r); err != nil {
 					t.Fatal(err)
 				}
+				t.Log(q, r.GetAnswer().GetAction(), r.GetAnswer().GetReason(), report.Configuration(report.SizeForScripts(r.GetAnswer())))
 				seen[r.GetAnswer().GetAction().String()], seen[r.GetAnswer().GetReason().String()] = true, true
 				for _, fault := range []string{o.faultOfScripts(q, r, inPython[i]), o.faultOfText(q, r), o.faultOfPage(q, r)} {
 					if fault != "" {
@@ -120,7 +121,7 @@ func drawCurve(random *rand.Rand, crashes bool) func(nodes int) float64 {
 	work, serial := 8000+24000*random.Float64(), 0.02+0.1*random.Float64()
 	return func(nodes int) float64 {
 		if crashes && nodes <= 2 {
-			return math.Round(work / 100)
+			return math.Round(work / 20)
 		}
 		return math.Round(work * (serial + 1/float64(nodes)))
 	}
@@ -232,7 +233,7 @@ func (o *organisation) faultOfText(q inquiry, r *karasuv1.RecommendResponse) str
 	text, want := o.must(q.command()...), r.GetAnswer().GetPrediction()
 	headline, _, _ := strings.Cut(text, "\n")
 	size, named := report.Configuration(want.GetConfiguration()), regexp.MustCompile(`\b\d+x[\w.-]*\w`).FindAllString(headline, -1)
-	advised := regexp.MustCompile(`(?:Use|Keep|best is|closest is|candidate is|Start with|up to) (\d+x[\w.-]*\w)`).FindStringSubmatch(headline)
+	advised := regexp.MustCompile(`(?:Use|Keep|best is|closest is|candidate is|answer is|Start with|up to) (\d+x[\w.-]*\w)`).FindStringSubmatch(headline)
 	switch isStudy := r.GetScaling() != nil; {
 	case want == nil && advised == nil:
 		return ""

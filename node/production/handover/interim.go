@@ -76,8 +76,10 @@ func FarSlowerSize(doubts []*karasuv1.Doubt, m rationale.Move, completed []Compl
 	if len(completed) == 0 || !rationale.InDoubt(suspecting, m) {
 		return nil
 	}
-	slowest := slices.MaxFunc(completed, func(a, b Completed) int { return cmp.Compare(a.Seconds, b.Seconds) })
-	if slowest.Seconds < farSlower*on(completed, m.Named).Seconds {
+	bySeconds := func(a, b Completed) int { return cmp.Compare(a.Seconds, b.Seconds) }
+	// An untried size has only a forecast, which is as doubtful as the fastest run behind it.
+	slowest, fastSeconds := slices.MaxFunc(completed, bySeconds), cmp.Or(on(completed, m.Named).Seconds, slices.MinFunc(completed, bySeconds).Seconds)
+	if slowest.Seconds < farSlower*fastSeconds {
 		return nil
 	}
 	return wire.FromConfiguration(slowest.Size)

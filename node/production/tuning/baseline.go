@@ -66,7 +66,7 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 	case d.Origin == rationale.Own && (d.AwaitsSearch && d.Objection != rationale.None || d.Objection == rationale.Uncompared):
 		l.remark = d.Objection.Clause() + ", so it keeps its own size"
 	case d.Origin.IsInterim():
-		l.remark = d.Objection.Clause() + " and it has no size of its own, so it gets " + string(d.Origin) + "; karasu jobs show has the doubt, and --baseline sets another size"
+		l.remark = d.Objection.Clause() + " and it has no size of its own, so it gets " + string(d.Origin) + "; --baseline sets another"
 	case d.Origin == rationale.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"
 	}

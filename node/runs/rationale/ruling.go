@@ -61,11 +61,12 @@ func (r Ruling) Answer(suggested *karasuv1.Configuration) *karasuv1.Answer {
 		Action: karasuv1.AnswerAction_ANSWER_ACTION_USE, Prediction: &karasuv1.Prediction{Configuration: r.Size},
 		Reason: r.Reason, Suggested: suggested, Objection: string(r.Objection), IsInScript: r.IsInScript, Notes: r.Notes,
 	}
+	// After a lost run, the job returns to its own size from another.
 	isOwn := r.IsInScript || r.Objection != None || r.Reason == karasuv1.AnswerReason_ANSWER_REASON_NEVER_COMPLETED
 	switch {
 	case r.Size == nil:
 		a.Action, a.Prediction = karasuv1.AnswerAction_ANSWER_ACTION_NONE, nil
-	case isOwn && !Origin(r.Production.GetOrigin()).IsInterim():
+	case isOwn && r.Objection != Lost && !Origin(r.Production.GetOrigin()).IsInterim():
 		a.Action = karasuv1.AnswerAction_ANSWER_ACTION_KEEP
 	}
 	return a
