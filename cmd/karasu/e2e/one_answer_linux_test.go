@@ -68,7 +68,7 @@ func TestEveryOutletNamesOneSize(t *testing.T) {
 	for seed := *answerSeed; seed < *answerSeed+*answerHomes; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			o := newLocalHome(t, "acme", "")
+			o := newLocalHome(t, "acme", "[naming]\nautomatic = true\n")
 			o.start()
 			random := rand.New(rand.NewPCG(seed, 153))
 			questions := slices.Concat(o.addLoggedJobs(random), o.addTables(random), o.addSearchedJobs(random))
@@ -132,10 +132,14 @@ func (o *organisation) addTables(random *rand.Rand) (questions []inquiry) {
 	for i := range 4 {
 		job, seconds, isDated := fmt.Sprint("table-", i), drawCurve(random, i%2 == 1), i < 2
 		table := "job,infrastructure,framework,algorithm,machine_type,nodes,runtime_seconds,start\n"
-		for day, nodes := range []int{2, 4, 8, 16, 16, 16} {
+		sizes := []int{2, 4, 8, 16}
+		if isDated {
+			sizes = append(sizes, 16, 16, 16)
+		}
+		for day, nodes := range sizes {
 			start := ""
 			if isDated {
-				start = time.Now().AddDate(0, 0, day-7).UTC().Format(time.RFC3339)
+				start = time.Now().AddDate(0, 0, day-8).UTC().Format(time.RFC3339)
 			}
 			table += fmt.Sprintf("%s,aws-ec2,mpi,gromacs,m5.xlarge,%d,%g,%s\n", job, nodes, seconds(nodes)+float64(day), start)
 		}
