@@ -59,6 +59,20 @@ func TestTuningGoesOnDespiteAFlatCurve(t *testing.T) {
 	}
 }
 
+// The job takes 1.7 times as long on its own size as on smaller ones.
+func TestTuningKeepsASmallSizeThatIsTrulyFaster(t *testing.T) {
+	j := newNightly(t)
+	j.run(24, func(nodes uint32) float64 {
+		if nodes < 40 {
+			return 1284
+		}
+		return 2198
+	})
+	if j.status.GetLastGood().GetScaleOut() > 10 || j.isInDoubt() || j.status.GetSavings().GetSavedUsd() <= 0 {
+		t.Errorf("the job ran on %v: %v", j.sizes, j.status)
+	}
+}
+
 func TestTuningLeavesASizeThatCrashesUnseen(t *testing.T) {
 	j := newNightly(t)
 	j.run(14, func(nodes uint32) float64 {

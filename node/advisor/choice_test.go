@@ -48,17 +48,45 @@ func TestASearchStopsBeforeATrialThatWouldNotPay(t *testing.T) {
 }
 
 func TestMoreProductionRunsPayForMoreTrials(t *testing.T) {
-	trials := func(productionRuns uint32) (int, *karasuv1.Suggestion) {
+	trials := func(productionRuns uint32) int {
 		f, s := world{}.open(t), newJob("kmeans", 200e9, 0)
 		s.ProductionRuns = productionRuns
-		state, tried := f.follow(t, s, 20, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return f.amdahl(c), ok })
-		return len(tried), state.GetNext()
+		_, tried := f.follow(t, s, 20, func(_ int, c *karasuv1.Configuration) (float64, karasuv1.Outcome) { return f.amdahl(c), ok })
+		return len(tried)
 	}
-	once, stop := trials(1)
-	usual, _ := trials(0)
-	many, _ := trials(1000)
-	if once != 1 || usual <= once || many <= usual || !strings.Contains(strings.Join(stop.GetStopNotes(), "\n"), "no search is worth its cost") {
-		t.Errorf("1, 30 and 1,000 production runs pay for %d, %d and %d trials; the first stop says %q", once, usual, many, stop.GetStopNotes())
+	// The second trial shows that the first has done the job's work.
+	if once, usual, many := trials(1), trials(0), trials(1000); once != 2 || usual <= once || many <= usual {
+		t.Errorf("1, 30 and 1,000 production runs pay for %d, %d and %d trials", once, usual, many)
+	}
+}
+
+func TestASearchSaysIfNoSecondTrialIsWorthItsCost(t *testing.T) {
+	f, s := world{}.open(t), newJob("kmeans", 200e9, 0)
+	s.ProductionRuns, s.MachineTypes, s.ScaleOuts = 1, []string{"m6i.xlarge"}, []uint32{14, 16}
+	succeeded(f.Start(t.Context(), s))
+	next := succeeded(f.Report(t.Context(), report("new", "m6i.xlarge", 16, 600, ok))).GetNext()
+	if !strings.Contains(strings.Join(next.GetStopNotes(), "\n"), "no search is worth its cost") {
+		t.Error(next)
+	}
+}
+
+func TestOnlyAWitnessMayRunPastTheBestTrial(t *testing.T) {
+	f, nodes := world{}.open(t), []uint32{2, 3, 4, 12, 150}
+	s := newJob("custom", 60e9, 0)
+	s.ProductionRuns, s.MachineTypes, s.ScaleOuts = 1, []string{"m6i.xlarge"}, nodes
+	succeeded(f.Start(t.Context(), s))
+	var next *karasuv1.Suggestion
+	run := func(nodes uint32, seconds float64) {
+		next = succeeded(f.Report(t.Context(), report("new", "m6i.xlarge", nodes, seconds, ok))).GetNext()
+	}
+	run(2, 40)
+	run(3, 36)
+	if nameOf(next.GetPrediction()) != "12xm6i.xlarge" || next.GetStop() || !next.GetChecksWork() || next.GetLostAfterSeconds() != 0 {
+		t.Errorf("after two equally fast trials: %v", next)
+	}
+	run(12, 35)
+	if !next.GetStop() || next.GetChecksWork() || next.GetLostAfterSeconds() == 0 {
+		t.Errorf("after an equally fast witness: %v", next)
 	}
 }
 

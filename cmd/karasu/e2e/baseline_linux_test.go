@@ -14,7 +14,7 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 		target                        string
 		isResultBetter                bool
 	}{
-		"the result is better":   {1, 4, "", true},
+		"the result is better":   {2, 4, "", true},
 		"the baseline is better": {4, 1, "", false},
 		"there is no result":     {4, 1, " --target 3s", false},
 	} {

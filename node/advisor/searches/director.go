@@ -158,7 +158,7 @@ func (d *Director) ClaimTrial(ctx context.Context, req *connect.Request[karasuv1
 			out.Remark = reason
 		} else if jobs.Configuration(s.Check.GetAwaited()) == sizeOf(t) {
 			out.Remark = s.Check.GetState().GetNotice()
-		} else if next.GetRepeat() || next.GetChecksRelated() || next.GetChecksBaseline() {
+		} else if next.GetRepeat() || next.GetChecksRelated() || next.GetChecksBaseline() || next.GetChecksWork() {
 			out.Remark = next.GetReason()
 		}
 		for _, step := range state.GetSteps() {

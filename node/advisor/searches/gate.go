@@ -201,12 +201,13 @@ func excludes(terms *karasuv1.TrialTerms, c model.Configuration) bool {
 
 // allowsMore reports whether some terms may allow a size that earlier ones, which can be nil, did not.
 func allowsMore(terms, earlier *karasuv1.TrialTerms) bool {
-	if earlier == nil { // imported runs may have concluded a study before its script was known
-		return terms.GetMeasuresOwnSize()
+	if earlier == nil { // imported runs may have concluded a search before its script or its baseline was known
+		return terms.GetMeasuresOwnSize() || terms.GetBaseline() != nil
 	}
 	unavailable := setOf(terms.GetUnavailable())
 	opensSize := slices.ContainsFunc(earlier.GetUnavailable(), func(c *karasuv1.Configuration) bool { return !unavailable[jobs.Configuration(c)] })
 	opensType := slices.ContainsFunc(earlier.GetExcludedMachineTypes(), func(name string) bool { return !excludes(terms, model.Configuration{MachineType: name}) })
 	needsControl := terms.GetControlSize() != nil && !proto.Equal(terms.GetControlSize(), earlier.GetControlSize())
-	return opensSize || opensType || needsControl || !proto.Equal(terms.GetScript(), earlier.GetScript())
+	mayNeedWitness := terms.GetBaseline() != nil && !proto.Equal(terms.GetBaseline(), earlier.GetBaseline())
+	return opensSize || opensType || needsControl || mayNeedWitness || !proto.Equal(terms.GetScript(), earlier.GetScript())
 }

@@ -105,7 +105,7 @@ func (l limits) nextTrial() *karasuv1.LoggedTrial {
 	default:
 		e.Cost = cmp.Or(l.earlierCostOn(jobs.Configuration(p.GetConfiguration())), e.CostPerSecond*settings.GetTargetSeconds())
 	}
-	return &karasuv1.LoggedTrial{Phase: karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, Configuration: p.GetConfiguration(), Estimate: e}
+	return &karasuv1.LoggedTrial{Phase: karasuv1.TrialPhase_TRIAL_PHASE_CLAIMED, Configuration: p.GetConfiguration(), Estimate: e, ChecksWork: next.GetChecksWork()}
 }
 
 // earlierCostOn returns the cost of the latest completed trial on a size, or 0. A search that measures an edited command
@@ -205,7 +205,7 @@ func (l limits) spentAfter(t *karasuv1.LoggedTrial) float64 {
 
 // lostAfter returns the runtime in seconds after which a trial is not worth completing, or +Inf.
 func (l limits) lostAfter(t *karasuv1.LoggedTrial) float64 {
-	if mayBeatCrash := l.terms().GetControlSize() != nil; mayBeatCrash { // the best run so far may not have done its work
+	if mayBeatCrash := l.terms().GetControlSize() != nil || t.GetChecksWork(); mayBeatCrash { // the best run so far may not have done its work
 		return math.Inf(1)
 	}
 	settings, e := l.state.GetSettings(), t.GetEstimate()

@@ -46,6 +46,7 @@ func putTrial(logbook *karasuv1.Logbook, t *karasuv1.LoggedTrial) (earlier *kara
 	} else {
 		earlier, logbook.Trials[at] = logbook.Trials[at], t
 		t.Uncounted, t.StartUnixMillis = t.GetUncounted() || earlier.GetUncounted(), earlier.GetStartUnixMillis()
+		t.ChecksWork = earlier.GetChecksWork()
 	}
 	if t.GetPhase() == karasuv1.TrialPhase_TRIAL_PHASE_WITHDRAWN {
 		remove(&logbook.Trials, t)

@@ -66,9 +66,7 @@ func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.
 
 func (v Verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
 	for _, d := range v.Doubts {
-		m := doubtMessage(w, d)
-		m.ExemptSizes = v.Exempt.From(d.Kind)
-		out = append(out, m)
+		out = append(out, doubtMessage(w, d, v.Sizes))
 	}
 	return out
 }
@@ -76,9 +74,17 @@ func (v Verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
 // Verdict is what the present rules say about some runs of one workload. The cache would omit an unexported type.
 type Verdict struct {
 	Doubts []doubt.Doubt
-	Exempt doubt.Exemptions
+	Sizes  SizeFacts
 	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
 	Curve *share.Curve
+}
+
+// SizeFacts say from which sizes, and to which, a job may move despite its doubts.
+type SizeFacts struct {
+	// Tried have a run. Each is spelled as [model.Configuration.String] does.
+	Tried []string
+	// Work is nil if the runtimes cannot show whether the job has done its work.
+	Work *doubt.Work
 }
 
 // runsOf returns the runs of a workload, and those of them that its records are based on.
@@ -89,14 +95,21 @@ func (c Checker) runsOf(ctx context.Context, w model.Workload) (stored, counted 
 // checkStored judges a workload by the results of [Checker.runsOf].
 func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (Verdict, error) {
 	v := c.check(ctx, counted)
-	if len(v.Doubts) > 0 || len(counted) == len(stored) {
+	if len(counted) == len(stored) {
 		return v, nil
 	}
 	trials := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return !r.Trial })
 	verdicts, err := c.judge.Verdicts(ctx, trials)
 	for i, why := range verdicts {
-		if why == history.TooSlow && len(v.Doubts) == 0 {
-			v.Doubts = doubt.OfSlowTrial(&trials[i], counted)
+		if why != history.TooSlow {
+			continue
+		}
+		if slow := doubt.OfSlowTrial(&trials[i], counted); slow != nil {
+			v.Sizes.Work = nil // it has not seen that trial, which may be the only one that did the work
+			if !slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return !d.Kind.ConcernsOnlyCost() }) {
+				v.Doubts = slow
+			}
+			break
 		}
 	}
 	return v, err
@@ -113,19 +126,34 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 	if hasSeveralSizes := slices.ContainsFunc(main, func(r model.Run) bool { return r.Configuration != main[0].Configuration }); !hasSeveralSizes {
 		return v
 	}
-	measured := share.GroupRuns(main)[0].Measure(c.lookup)
+	measured, style := share.GroupRuns(main)[0].Measure(c.lookup), c.labels.StyleOf(main[0].Workload.Topic())
 	if hasSeveralScaleOuts(main) {
-		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, c.labels.StyleOf(main[0].Workload.Topic()), main, measured.Points, measured.FittedPoints)...)
+		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, style, main, measured.Points, measured.FittedPoints)...)
 	}
 	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat && !doubt.AreTooShort(main) { // a flat curve includes a rise
 		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints, main)...)
 	}
 	v.Doubts = append(v.Doubts, doubt.OfGPUs(doubt.NamedGPUsOf(main).Complete(measured.FittedPoints))...)
-	v.Exempt = doubt.ExemptionsOf(main, measured.FittedPoints)
+	work, ofWork := doubt.OfWork(measured.FittedPoints, main, style)
+	// Any doubt about the shape carries that result. A second one would need an approval of its own.
+	if !slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() }) {
+		v.Doubts = append(v.Doubts, slices.DeleteFunc(ofWork, func(d doubt.Doubt) bool { return d.Kind == doubt.EqualRuntimes && c.isOversized(ctx, main) })...)
+	}
+	v.Sizes = SizeFacts{Tried: spelledSizes(main), Work: work}
 	if len(main) == len(runs) {
 		v.Curve = &measured.Curve
 	}
 	return v
+}
+
+func spelledSizes(runs []model.Run) (spelled []string) {
+	seen := map[model.Configuration]bool{}
+	for i := range runs {
+		if size := runs[i].Configuration; !seen[size] {
+			seen[size], spelled = true, append(spelled, size.String())
+		}
+	}
+	return spelled
 }
 
 func hasSeveralScaleOuts(runs []model.Run) bool {

@@ -27,8 +27,7 @@ type finding struct {
 	replaced bool
 	// inherited is true if only an earlier release has raised the doubt.
 	inherited bool
-	// exempt are the sizes from which the job may move despite the doubt.
-	exempt []string
+	sizes     SizeFacts
 }
 
 type findings []finding
@@ -140,8 +139,8 @@ func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv
 		if err != nil {
 			return nil, err
 		}
-		m := doubtMessage(f.workload, f.Doubt)
-		m.Confirmed, m.ExemptSizes = slices.Contains(confirmed[job], f.Key()), f.exempt
+		m := doubtMessage(f.workload, f.Doubt, f.sizes)
+		m.Confirmed = slices.Contains(confirmed[job], f.Key())
 		m.Published = len(curve.sizes) > 0 && !f.replaced
 		m.AssumesCores = f.workload.Infrastructure == model.Unlabelled && f.Reason() == model.DoubtGuessedReading && !s.hasKnownUnit(ctx, f.workload)
 		if f.workload.Dataset != "" && !f.workload.IsPerUnit() {
@@ -158,15 +157,23 @@ func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv
 	return out, nil
 }
 
-func doubtMessage(w model.Workload, d doubt.Doubt) *karasuv1.Doubt {
+func doubtMessage(w model.Workload, d doubt.Doubt, sizes SizeFacts) *karasuv1.Doubt {
 	reason := d.Reason()
 	if reason == "" || reason == model.DoubtStated {
 		reason = "other"
 	}
-	return &karasuv1.Doubt{
+	m := &karasuv1.Doubt{
 		Job: w.Job, Kind: string(d.Kind), Reason: string(reason), Finding: d.Finding, Causes: d.Kind.Causes(), Remedy: d.Remedy(),
 		Provisional: d.Provisional, ConcernsOnlyPeers: d.ConcernsOnlyPeers(), Unlabelled: !w.Topic().IsLabelled(),
+		ScalesUpToFastSize: d.ScalesUpToFastSize,
 	}
+	if d.Kind.IsAboutShape() && sizes.Work != nil {
+		m.Work = &karasuv1.WorkEvidence{EqualRuntimes: sizes.Work.HasEqualRuntimes, SuspectSizes: sizes.Work.Suspects}
+	}
+	if m.GetWork() != nil || d.Kind.IsAboutFailures() {
+		m.TriedSizes = sizes.Tried
+	}
+	return m
 }
 
 // maxNamedJobs bounds the jobs of one request for doubts.

@@ -33,6 +33,10 @@ const (
 	Superlinear Kind = "superlinear"
 	// Jump curves lose efficiency, and then have a size that is far faster than the two before it suggest.
 	Jump Kind = "jump"
+	// TooFast sizes are far faster than another of any machine type, beyond what their cores explain.
+	TooFast Kind = "too-fast"
+	// EqualRuntimes are those of a job that takes about as long on several times the cores.
+	EqualRuntimes Kind = "equal-runtimes"
 	// OneSize curves have one completed size, and several failed ones.
 	OneSize Kind = "one-size"
 	// Unfinished curves have only runs that reached a time limit.
@@ -50,19 +54,30 @@ const (
 )
 
 // SuspectsEarlyCrash reports whether a kind of doubt can come from sizes on which the job has ended early.
-func (k Kind) SuspectsEarlyCrash() bool {
-	return k == Flat || k == Rising || k == SlowTrial || k == Superlinear || k == Jump
+func (k Kind) SuspectsEarlyCrash() bool { return k.IsAboutShape() || k == SlowTrial }
+
+// IsAboutShape reports whether a kind of doubt comes from comparing the runtimes of sizes. For the lowest cost, [Work] replaces it.
+func (k Kind) IsAboutShape() bool {
+	return k == Flat || k == Rising || k == Superlinear || k == Jump || k.ConcernsOnlyCost()
 }
+
+// ConcernsOnlyCost reports whether a kind of doubt only states the result of [OfWork], which no other goal follows.
+func (k Kind) ConcernsOnlyCost() bool { return k == TooFast || k == EqualRuntimes }
+
+// IsAboutFailures reports whether a kind of doubt comes from runs that did not complete.
+func (k Kind) IsAboutFailures() bool { return k == OneSize || k == Unfinished }
 
 // Causes lists the usual mistakes behind a kind of doubt. It is "" if the finding says it all.
 func (k Kind) Causes() string {
 	switch k {
-	case Flat:
+	case Flat, EqualRuntimes:
 		return "the program does not use the added resources, as with a fixed number of ranks or threads; it fails early without an exit code; " +
 			"the work grows with the size or ends at a time limit; the values are not runtimes; other work kept the machine busy; or the problem is too small to scale"
 	case Rising:
 		return "the program failed early on the smaller size without an exit code, as after running out of memory in a pipe; it did less work there; " +
 			"or the larger size is far too large"
+	case TooFast:
+		return "the program failed early on the fast size without an exit code; it did less work there; or the slow size suits it very badly"
 	case SlowTrial:
 		return "the program failed early on the fast sizes without an exit code; or the slow trial hung"
 	case Superlinear, Jump:
@@ -89,6 +104,8 @@ type Doubt struct {
 	Source model.Doubt
 	// Provisional is true if a run on a larger size may still remove the doubt.
 	Provisional bool
+	// ScalesUpToFastSize is true for a rising curve whose smaller sizes confirm the runtime of its fast one.
+	ScalesUpToFastSize bool
 }
 
 // Key is the same for as long as an approval should last: further runs change the figures of a curve, but not its doubt.

@@ -123,19 +123,19 @@ func TestASizeThatIsFarSlowerThanASmallerOne(t *testing.T) {
 	}
 }
 
-func TestAFlatCurveExemptsOnlyTheSizesThatAreAboutAsFast(t *testing.T) {
-	points := doubling(95, 95, 110, 360)
-	runs := []model.Run{{Workload: model.Workload{Framework: "mpi"}, RuntimeSeconds: 95}}
-	if got, want := ExemptionsOf(runs, points).From(Flat), []string{"1xbatch", "2xbatch", "4xbatch"}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-	for name, miscounted := range map[string]model.Run{
-		"training":       {Workload: model.Workload{Framework: "pytorch"}},
-		"a short trial":  {Timing: model.TimingExtrapolated},
-		"a size in GPUs": {Configuration: model.Configuration{MachineType: "ampere-8cpu-1gpu", ScaleOut: 1}},
+func TestSmallerSizesConfirmTheFastSizeOfARisingCurve(t *testing.T) {
+	for name, c := range map[string]struct {
+		points      []model.Point
+		isConfirmed bool
+	}{
+		"a quota of two CPUs":            {doubling(400, 206, 412, 824), true},
+		"two equal crashes":              {doubling(20, 18, 400), false},
+		"a crash on the smallest size":   {doubling(20, 400), false},
+		"crashes, and then a real curve": {doubling(95, 60, 660, 360), false},
+		"a crash on one size":            {doubling(400, 20, 110), false},
 	} {
-		if got := ExemptionsOf([]model.Run{miscounted}, points).From(Flat); got != nil {
-			t.Errorf("%s: %v are exempt", name, got)
+		if got := OfSlowdown(c.points, nil); len(got) != 1 || got[0].ScalesUpToFastSize != c.isConfirmed {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }
@@ -165,8 +165,8 @@ func TestASlowdownCountsOnlyIfTheRunsShowIt(t *testing.T) {
 			if got := OfSlowdown(points, runs); (len(got) > 0) != c.isDoubtful {
 				t.Errorf("%s, %v: got %v", name, c.onLarge, got)
 			}
-			if isExempt := slices.Contains(ExemptionsOf(runs, points).AsFast, large.Configuration.String()); isExempt == c.isDoubtful {
-				t.Errorf("%s, %v: the larger size is exempt: %t", name, c.onLarge, isExempt)
+			if work, _ := OfWork(points, runs, model.Caching); (len(work.Suspects) > 0) != c.isDoubtful {
+				t.Errorf("%s, %v: the suspects are %v", name, c.onLarge, work.Suspects)
 			}
 		}
 	}
@@ -177,6 +177,9 @@ func TestOneHeavyDayOnAMiddleSizeIsNoSlowdown(t *testing.T) {
 	runs := slices.Concat(runsOn(points[0], 1300, 1350), runsOn(points[1], 4500), runsOn(points[2], 1100, 1050, 3100, 3200, 2900))
 	if got := OfSlowdown(points, runs); got != nil {
 		t.Error(got)
+	}
+	if work, _ := OfWork(points, runs, model.Caching); slices.Contains(work.Suspects, "1xbatch") {
+		t.Error(work.Suspects)
 	}
 }
 

@@ -6,6 +6,9 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
+// aboutAsFast is the factor by which the overhead of idle workers may separate two sizes of a job that does not scale.
+const aboutAsFast = 1.5
+
 // observed has the runtimes of each size as they were measured, in ascending order. Those of stopped runs are lower bounds.
 //
 // A curve can misstate a size: its fit may credit it with the effect of an input or an argument, and tuning gives a

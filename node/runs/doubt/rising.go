@@ -28,7 +28,8 @@ func OfSlowdown(points []model.Point, runs []model.Run) []Doubt {
 	if len(found) == 0 || 4*len(found) < len(curves) {
 		return ofSlowdownAcrossTypes(model.Runtimes(points), seen)
 	}
-	return found[:1]
+	unconfirmed := slices.IndexFunc(found, func(d Doubt) bool { return !d.ScalesUpToFastSize })
+	return []Doubt{found[max(unconfirmed, 0)]}
 }
 
 // ofSlowdownAcrossTypes doubts a size that is far faster than clusters of other machine types with at least as many cores and as
@@ -81,5 +82,14 @@ func (c curve) rising(seen observed) (_ Doubt, doubtful bool) {
 		}
 	}
 	slowdown := c.speedUp(slow, fast)
-	return slowdownOf(c[slow], c[fast], slowdown), slowdown >= minSlowdown
+	d := slowdownOf(c[slow], c[fast], slowdown)
+	// A job that scales again beyond the slow size may only there have begun to do its work.
+	d.ScalesUpToFastSize = c.scalesUpTo(fast) && !c.scalesFrom(slow)
+	return d, slowdown >= minSlowdown
+}
+
+// scalesUpTo reports whether a size is clearly faster than the smallest, but not far better than linear. A crash
+// takes about equally long on any size.
+func (c curve) scalesUpTo(size int) bool {
+	return c[0].OK > 0 && c.speedUp(0, size) >= aboutAsFast && c.efficiency(0, size) <= maxEfficiency
 }

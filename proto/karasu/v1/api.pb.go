@@ -2537,8 +2537,10 @@ type Suggestion struct {
 	JobForecast *Prediction `protobuf:"bytes,130,opt,name=job_forecast,json=jobForecast,proto3" json:"job_forecast,omitempty"`
 	// The trial is on the search's baseline, which may be better than its result, and is probably its last.
 	ChecksBaseline bool `protobuf:"varint,150,opt,name=checks_baseline,json=checksBaseline,proto3" json:"checks_baseline,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The other trials are equally fast, and this one shows whether they have done the job's work. It cannot lose to them.
+	ChecksWork    bool `protobuf:"varint,151,opt,name=checks_work,json=checksWork,proto3" json:"checks_work,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Suggestion) Reset() {
@@ -2714,6 +2716,13 @@ func (x *Suggestion) GetJobForecast() *Prediction {
 func (x *Suggestion) GetChecksBaseline() bool {
 	if x != nil {
 		return x.ChecksBaseline
+	}
+	return false
+}
+
+func (x *Suggestion) GetChecksWork() bool {
+	if x != nil {
+		return x.ChecksWork
 	}
 	return false
 }
@@ -7141,7 +7150,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
 	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
-	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xbd\x06\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xdf\x06\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -7169,7 +7178,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0eframework_note\x18n \x01(\tR\rframeworkNote\x12#\n" +
 	"\rfailure_notes\x18o \x03(\tR\ffailureNotes\x129\n" +
 	"\fjob_forecast\x18\x82\x01 \x01(\v2\x15.karasu.v1.PredictionR\vjobForecast\x12(\n" +
-	"\x0fchecks_baseline\x18\x96\x01 \x01(\bR\x0echecksBaseline\"\xab\x05\n" +
+	"\x0fchecks_baseline\x18\x96\x01 \x01(\bR\x0echecksBaseline\x12 \n" +
+	"\vchecks_work\x18\x97\x01 \x01(\bR\n" +
+	"checksWork\"\xab\x05\n" +
 	"\n" +
 	"SearchStep\x12 \n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x03run\x12\x14\n" +

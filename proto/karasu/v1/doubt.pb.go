@@ -27,8 +27,8 @@ const (
 type Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// flat, rising, superlinear, jump, inverted, mixed-gpus, one-size, unfinished or weak-scaling, or else usage or stated
-	// if it is one of Run.doubts. More may be added.
+	// flat, rising, superlinear, jump, too-fast, equal-runtimes, inverted, mixed-gpus, one-size, unfinished or weak-scaling,
+	// or else usage or stated if it is one of Run.doubts. More may be added.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What the runs show.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
@@ -52,10 +52,15 @@ type Doubt struct {
 	Remedy string `protobuf:"bytes,182,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// The job's owner has confirmed the runs, so the doubt only keeps them from being published.
 	Confirmed bool `protobuf:"varint,210,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
-	// A job that has one of these sizes and seeks the lowest cost may be resized despite the doubt. Each is spelled as in 8xm5.xlarge.
-	ExemptSizes   []string `protobuf:"bytes,211,rep,name=exempt_sizes,json=exemptSizes,proto3" json:"exempt_sizes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The sizes that have a run, each spelled as in 8xm5.xlarge. Empty unless they matter to this doubt.
+	TriedSizes []string `protobuf:"bytes,212,rep,name=tried_sizes,json=triedSizes,proto3" json:"tried_sizes,omitempty"`
+	// Set if the doubt is about the curve's shape, and the job's work cannot depend on its size. For the lowest cost,
+	// it then decides in the doubt's place.
+	Work *WorkEvidence `protobuf:"bytes,213,opt,name=work,proto3" json:"work,omitempty"`
+	// The job scales plausibly up to the size that is far faster than a larger one, so that size has done its work.
+	ScalesUpToFastSize bool `protobuf:"varint,214,opt,name=scales_up_to_fast_size,json=scalesUpToFastSize,proto3" json:"scales_up_to_fast_size,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Doubt) Reset() {
@@ -179,9 +184,78 @@ func (x *Doubt) GetConfirmed() bool {
 	return false
 }
 
-func (x *Doubt) GetExemptSizes() []string {
+func (x *Doubt) GetTriedSizes() []string {
 	if x != nil {
-		return x.ExemptSizes
+		return x.TriedSizes
+	}
+	return nil
+}
+
+func (x *Doubt) GetWork() *WorkEvidence {
+	if x != nil {
+		return x.Work
+	}
+	return nil
+}
+
+func (x *Doubt) GetScalesUpToFastSize() bool {
+	if x != nil {
+		return x.ScalesUpToFastSize
+	}
+	return false
+}
+
+// WorkEvidence is what a job's runtimes say about whether it has done its work.
+type WorkEvidence struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All completed sizes are about equally fast, so only a job whose own size has run may move.
+	EqualRuntimes bool `protobuf:"varint,1,opt,name=equal_runtimes,json=equalRuntimes,proto3" json:"equal_runtimes,omitempty"`
+	// The sizes that are far faster than their cores explain, each spelled as in 8xm5.xlarge.
+	SuspectSizes  []string `protobuf:"bytes,2,rep,name=suspect_sizes,json=suspectSizes,proto3" json:"suspect_sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkEvidence) Reset() {
+	*x = WorkEvidence{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkEvidence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkEvidence) ProtoMessage() {}
+
+func (x *WorkEvidence) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkEvidence.ProtoReflect.Descriptor instead.
+func (*WorkEvidence) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WorkEvidence) GetEqualRuntimes() bool {
+	if x != nil {
+		return x.EqualRuntimes
+	}
+	return false
+}
+
+func (x *WorkEvidence) GetSuspectSizes() []string {
+	if x != nil {
+		return x.SuspectSizes
 	}
 	return nil
 }
@@ -203,7 +277,7 @@ type RunDoubt struct {
 
 func (x *RunDoubt) Reset() {
 	*x = RunDoubt{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -215,7 +289,7 @@ func (x *RunDoubt) String() string {
 func (*RunDoubt) ProtoMessage() {}
 
 func (x *RunDoubt) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -228,7 +302,7 @@ func (x *RunDoubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunDoubt.ProtoReflect.Descriptor instead.
 func (*RunDoubt) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{1}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RunDoubt) GetReason() string {
@@ -284,7 +358,7 @@ type ConfirmRunsRequest struct {
 
 func (x *ConfirmRunsRequest) Reset() {
 	*x = ConfirmRunsRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -296,7 +370,7 @@ func (x *ConfirmRunsRequest) String() string {
 func (*ConfirmRunsRequest) ProtoMessage() {}
 
 func (x *ConfirmRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -309,7 +383,7 @@ func (x *ConfirmRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRunsRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ConfirmRunsRequest) GetJob() string {
@@ -336,7 +410,7 @@ type ConfirmRunsResponse struct {
 
 func (x *ConfirmRunsResponse) Reset() {
 	*x = ConfirmRunsResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -348,7 +422,7 @@ func (x *ConfirmRunsResponse) String() string {
 func (*ConfirmRunsResponse) ProtoMessage() {}
 
 func (x *ConfirmRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -361,7 +435,7 @@ func (x *ConfirmRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRunsResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConfirmRunsResponse) GetDoubts() []*Doubt {
@@ -381,7 +455,7 @@ type ListDoubtsRequest struct {
 
 func (x *ListDoubtsRequest) Reset() {
 	*x = ListDoubtsRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +467,7 @@ func (x *ListDoubtsRequest) String() string {
 func (*ListDoubtsRequest) ProtoMessage() {}
 
 func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +480,7 @@ func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsRequest.ProtoReflect.Descriptor instead.
 func (*ListDoubtsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListDoubtsRequest) GetJobs() []string {
@@ -425,7 +499,7 @@ type ListDoubtsResponse struct {
 
 func (x *ListDoubtsResponse) Reset() {
 	*x = ListDoubtsResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -437,7 +511,7 @@ func (x *ListDoubtsResponse) String() string {
 func (*ListDoubtsResponse) ProtoMessage() {}
 
 func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -450,7 +524,7 @@ func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsResponse.ProtoReflect.Descriptor instead.
 func (*ListDoubtsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListDoubtsResponse) GetDoubts() []*Doubt {
@@ -469,7 +543,7 @@ type PublishJobRequest struct {
 
 func (x *PublishJobRequest) Reset() {
 	*x = PublishJobRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +555,7 @@ func (x *PublishJobRequest) String() string {
 func (*PublishJobRequest) ProtoMessage() {}
 
 func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +568,7 @@ func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobRequest.ProtoReflect.Descriptor instead.
 func (*PublishJobRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PublishJobRequest) GetJob() string {
@@ -517,7 +591,7 @@ type PublishJobResponse struct {
 
 func (x *PublishJobResponse) Reset() {
 	*x = PublishJobResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +603,7 @@ func (x *PublishJobResponse) String() string {
 func (*PublishJobResponse) ProtoMessage() {}
 
 func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +616,7 @@ func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobResponse.ProtoReflect.Descriptor instead.
 func (*PublishJobResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PublishJobResponse) GetState() string {
@@ -570,7 +644,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xad\x03\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xa4\x04\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -586,8 +660,14 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\x06reason\x18\xb4\x01 \x01(\tR\x06reason\x12$\n" +
 	"\rassumes_cores\x18\xb5\x01 \x01(\bR\fassumesCores\x12\x17\n" +
 	"\x06remedy\x18\xb6\x01 \x01(\tR\x06remedy\x12\x1d\n" +
-	"\tconfirmed\x18\xd2\x01 \x01(\bR\tconfirmed\x12\"\n" +
-	"\fexempt_sizes\x18\xd3\x01 \x03(\tR\vexemptSizes\"\x9a\x01\n" +
+	"\tconfirmed\x18\xd2\x01 \x01(\bR\tconfirmed\x12 \n" +
+	"\vtried_sizes\x18\xd4\x01 \x03(\tR\n" +
+	"triedSizes\x12,\n" +
+	"\x04work\x18\xd5\x01 \x01(\v2\x17.karasu.v1.WorkEvidenceR\x04work\x123\n" +
+	"\x16scales_up_to_fast_size\x18\xd6\x01 \x01(\bR\x12scalesUpToFastSizeJ\x06\b\xd3\x01\x10\xd4\x01R\fexempt_sizes\"Z\n" +
+	"\fWorkEvidence\x12%\n" +
+	"\x0eequal_runtimes\x18\x01 \x01(\bR\requalRuntimes\x12#\n" +
+	"\rsuspect_sizes\x18\x02 \x03(\tR\fsuspectSizes\"\x9a\x01\n" +
 	"\bRunDoubt\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x14\n" +
@@ -629,31 +709,33 @@ func file_karasu_v1_doubt_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_doubt_proto_rawDescData
 }
 
-var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_karasu_v1_doubt_proto_goTypes = []any{
 	(*Doubt)(nil),               // 0: karasu.v1.Doubt
-	(*RunDoubt)(nil),            // 1: karasu.v1.RunDoubt
-	(*ConfirmRunsRequest)(nil),  // 2: karasu.v1.ConfirmRunsRequest
-	(*ConfirmRunsResponse)(nil), // 3: karasu.v1.ConfirmRunsResponse
-	(*ListDoubtsRequest)(nil),   // 4: karasu.v1.ListDoubtsRequest
-	(*ListDoubtsResponse)(nil),  // 5: karasu.v1.ListDoubtsResponse
-	(*PublishJobRequest)(nil),   // 6: karasu.v1.PublishJobRequest
-	(*PublishJobResponse)(nil),  // 7: karasu.v1.PublishJobResponse
+	(*WorkEvidence)(nil),        // 1: karasu.v1.WorkEvidence
+	(*RunDoubt)(nil),            // 2: karasu.v1.RunDoubt
+	(*ConfirmRunsRequest)(nil),  // 3: karasu.v1.ConfirmRunsRequest
+	(*ConfirmRunsResponse)(nil), // 4: karasu.v1.ConfirmRunsResponse
+	(*ListDoubtsRequest)(nil),   // 5: karasu.v1.ListDoubtsRequest
+	(*ListDoubtsResponse)(nil),  // 6: karasu.v1.ListDoubtsResponse
+	(*PublishJobRequest)(nil),   // 7: karasu.v1.PublishJobRequest
+	(*PublishJobResponse)(nil),  // 8: karasu.v1.PublishJobResponse
 }
 var file_karasu_v1_doubt_proto_depIdxs = []int32{
-	0, // 0: karasu.v1.ConfirmRunsResponse.doubts:type_name -> karasu.v1.Doubt
-	0, // 1: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
-	4, // 2: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
-	2, // 3: karasu.v1.ReviewService.ConfirmRuns:input_type -> karasu.v1.ConfirmRunsRequest
-	6, // 4: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
-	5, // 5: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
-	3, // 6: karasu.v1.ReviewService.ConfirmRuns:output_type -> karasu.v1.ConfirmRunsResponse
-	7, // 7: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
-	5, // [5:8] is the sub-list for method output_type
-	2, // [2:5] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	1, // 0: karasu.v1.Doubt.work:type_name -> karasu.v1.WorkEvidence
+	0, // 1: karasu.v1.ConfirmRunsResponse.doubts:type_name -> karasu.v1.Doubt
+	0, // 2: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
+	5, // 3: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
+	3, // 4: karasu.v1.ReviewService.ConfirmRuns:input_type -> karasu.v1.ConfirmRunsRequest
+	7, // 5: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
+	6, // 6: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
+	4, // 7: karasu.v1.ReviewService.ConfirmRuns:output_type -> karasu.v1.ConfirmRunsResponse
+	8, // 8: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
+	6, // [6:9] is the sub-list for method output_type
+	3, // [3:6] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_doubt_proto_init() }
@@ -667,7 +749,7 @@ func file_karasu_v1_doubt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_doubt_proto_rawDesc), len(file_karasu_v1_doubt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -858,8 +858,10 @@ type LoggedTrial struct {
 	GpuHours     float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3" json:"gpu_hours,omitempty"`
 	// When the trial was claimed; 0 is unknown. Only the daemon sets it.
 	StartUnixMillis float64 `protobuf:"fixed64,162,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in Suggestion. Only the daemon sets it.
+	ChecksWork    bool `protobuf:"varint,163,opt,name=checks_work,json=checksWork,proto3" json:"checks_work,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LoggedTrial) Reset() {
@@ -995,6 +997,13 @@ func (x *LoggedTrial) GetStartUnixMillis() float64 {
 		return x.StartUnixMillis
 	}
 	return 0
+}
+
+func (x *LoggedTrial) GetChecksWork() bool {
+	if x != nil {
+		return x.ChecksWork
+	}
+	return false
 }
 
 // TrialEstimate is what was expected of a trial when it was claimed. 0 is unknown.
@@ -1894,7 +1903,7 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
 	"\x11BillingRatesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xa7\x04\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xc9\x04\n" +
 	"\vLoggedTrial\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x15.karasu.v1.TrialPhaseR\x05phase\x12>\n" +
@@ -1911,7 +1920,9 @@ const file_karasu_v1_trials_proto_rawDesc = "" +
 	"\tuncounted\x18P \x01(\bR\tuncounted\x12$\n" +
 	"\rbilling_hours\x18\xa0\x01 \x01(\x01R\fbillingHours\x12\x1c\n" +
 	"\tgpu_hours\x18\xa1\x01 \x01(\x01R\bgpuHours\x12+\n" +
-	"\x11start_unix_millis\x18\xa2\x01 \x01(\x01R\x0fstartUnixMillis\"\x97\x01\n" +
+	"\x11start_unix_millis\x18\xa2\x01 \x01(\x01R\x0fstartUnixMillis\x12 \n" +
+	"\vchecks_work\x18\xa3\x01 \x01(\bR\n" +
+	"checksWork\"\x97\x01\n" +
 	"\rTrialEstimate\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\x01R\aseconds\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x01R\x04cost\x12&\n" +

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/batch"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -31,11 +32,11 @@ func (r *Runner) doubtsAbout(t *trial) (doubts model.Doubts) {
 	if t.GotOtherGPUs {
 		return doubts.With(model.Doubt{Reason: model.DoubtTrialGPUs})
 	}
-	doubt := r.Launch.Launcher.Doubt(t.ending, t.Configuration)
+	ofEnding := r.Launch.Launcher.Doubt(t.ending, t.Configuration)
 	if isComparable := t.ending.Kind == wrapper.Completed && len(doubts) == 0; isComparable {
-		doubt = cmp.Or(doubt, r.doubtAmongTrials(t))
+		ofEnding = cmp.Or(ofEnding, r.doubtAmongTrials(t))
 	}
-	return doubts.With(doubt)
+	return doubts.With(ofEnding)
 }
 
 // doubtAmongTrials compares a completed trial with the others on its machine type.
@@ -73,12 +74,15 @@ func (r *Runner) futility() futility {
 		return pattern
 	}
 	isFinal := func(d *karasuv1.Doubt) bool {
-		isAboutFailures := d.GetKind() == "one-size" || d.GetKind() == "unfinished" // a larger size may complete, so their pattern decides
+		kind := doubt.Kind(d.GetKind())
+		isAboutFailures := kind.IsAboutFailures() // a larger size may complete, so their pattern decides
 		mayStillPass := d.GetProvisional() && (r.Spent().Trials < maxFutileTrials || d.GetKind() == "jump")
 		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
 		reason := model.DoubtReason(d.GetReason())
 		isRough := reason == model.DoubtDrift || reason == model.DoubtUnseenWorkers // the curve is still worth its few minutes
-		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !isRough && !d.GetConcernsOnlyPeers()
+		awaitsWitness := kind == doubt.Flat && r.state.GetNext().GetChecksWork()
+		sparesStudy := d.GetConcernsOnlyPeers() || kind.ConcernsOnlyCost() || d.GetScalesUpToFastSize()
+		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !awaitsWitness && !isRough && !sparesStudy
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
 	if r.Spent().Trials > 0 && !r.Launch.Launcher.HidesSlurm && slices.ContainsFunc(r.state.GetDoubts(), isFinal) {

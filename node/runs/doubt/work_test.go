@@ -1,0 +1,92 @@
+package doubt
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// judge gives each point one run.
+func judge(points []model.Point, style model.Style) (*Work, []Doubt) {
+	var runs []model.Run
+	for _, p := range points {
+		runs = append(runs, runsOn(p, math.Exp(p.LogRuntime))...)
+	}
+	return OfWork(points, runs, style)
+}
+
+func TestWhichSizesAreTooFast(t *testing.T) {
+	for name, c := range map[string]struct {
+		points []model.Point
+		style  model.Style
+		want   []string
+	}{
+		"crashes on small sizes":       {doubling(20, 22, 400, 210), model.Caching, []string{"1xbatch", "2xbatch"}},
+		"crashes on large sizes":       {doubling(400, 210, 10, 10), model.ComputeBound, []string{"4xbatch", "8xbatch"}},
+		"a crash on another type":      {append(doubling(40), larger(doubling(200))...), model.Caching, []string{"1xbatch"}},
+		"a cache that fits":            {doubling(3000, 1500, 100), model.Caching, nil},
+		"slower on more nodes":         {doubling(1284, 1500, 2198), model.Caching, nil},
+		"eight times the cores":        {append(doubling(800), larger(doubling(50))...), model.ComputeBound, nil},
+		"a hang between two sizes":     {doubling(100, 400, 90), model.Caching, nil},
+		"a baseline that was too slow": {append(doubling(20), firstStopped(larger(doubling(1200)))...), model.Caching, []string{"1xbatch"}},
+		"runs of under a second":       {doubling(0.1, 0.9), model.Caching, nil},
+	} {
+		if work, _ := judge(c.points, c.style); !slices.Equal(work.Suspects, c.want) {
+			t.Errorf("%s: got %v, want %v", name, work.Suspects, c.want)
+		}
+	}
+}
+
+func TestEqualRuntimesAreADoubtOnlyOnVeryDifferentSizes(t *testing.T) {
+	for name, c := range map[string]struct {
+		points               []model.Point
+		areEqual, isDoubtful bool
+	}{
+		"two types":       {append(doubling(40), larger(doubling(34))...), true, true},
+		"twice the nodes": {doubling(40, 34), true, false},
+		"poor scaling":    {doubling(40, 34, 30), false, false},
+	} {
+		if work, doubts := judge(c.points, model.Caching); work.HasEqualRuntimes != c.areEqual || (len(doubts) > 0) != c.isDoubtful {
+			t.Errorf("%s: got %+v and %v", name, work, doubts)
+		}
+	}
+}
+
+func TestRuntimesShowNothingOfWorkThatMayDependOnTheSize(t *testing.T) {
+	for name, run := range map[string]model.Run{
+		"training":       {Workload: model.Workload{Framework: "pytorch"}},
+		"a short trial":  {Timing: model.TimingExtrapolated},
+		"a size in GPUs": {Configuration: model.Configuration{MachineType: "ampere-8cpu-1gpu", ScaleOut: 1}},
+	} {
+		run.RuntimeSeconds = 95
+		if work, _ := OfWork(doubling(95, 95, 110), []model.Run{run}, model.ComputeBound); work != nil {
+			t.Errorf("%s: got %+v", name, work)
+		}
+	}
+}
+
+// With 5% of noise, no size of a job that follows Amdahl's law is suspect. If it crashes early below some size,
+// exactly the crashing sizes are.
+func TestEarlyCrashesAreSuspectAndTrueRuntimesAreNot(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	for range 1000 {
+		serial, style, sizes := random.Float64(), model.Style(random.IntN(3)), 2+random.IntN(6)
+		var seconds []float64
+		for i := range sizes {
+			seconds = append(seconds, 1e5*(serial+(1-serial)/float64(int(1)<<i)))
+		}
+		var crashed []string
+		for i := range random.IntN(sizes) {
+			seconds[i], crashed = 0.2*seconds[sizes-1], append(crashed, doubling(seconds...)[i].Configuration.String())
+		}
+		for i := range seconds {
+			seconds[i] *= 0.95 + 0.1*random.Float64()
+		}
+		if work, _ := judge(doubling(seconds...), style); !slices.Equal(work.Suspects, crashed) {
+			t.Fatalf("got %v, want %v for %v", work.Suspects, crashed, seconds)
+		}
+	}
+}
