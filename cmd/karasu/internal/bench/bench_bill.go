@@ -66,13 +66,14 @@ func (c benchBillCmd) Run(a *cmdutil.App) error {
 		NetworkEffect: communities, Methods: methods, DefaultOnly: c.DefaultOnly,
 		MembersSearch: c.MembersSearch, MembersProgress: cmdutil.Progress(a, "members' jobs"),
 	}
-	result, err := bills.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	result, err := bills.Run(ctx)
 	if err != nil {
 		return err
 	}
 	sizes := consortium.BySize(result.Draws, earlier)
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, billReport{Rows: result.Rows, Seed: c.Seed, Simulated: len(c.Runs) == 0, Sizes: sizes, Draws: result.Draws})
+		return cmdutil.WriteJSON(a.Stdout, billReport{Rows: result.Rows, Seed: c.Seed, Simulated: len(c.Runs) == 0, Sizes: sizes, Draws: result.Draws, Doubts: doubts})
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		printBills(w, result.Rows)
@@ -83,16 +84,18 @@ func (c benchBillCmd) Run(a *cmdutil.App) error {
 		if c.Parts {
 			printParts(w, sizes)
 		}
+		printDoubts(w, doubts)
 	})
 }
 
 // billReport is the output of --json, and the input of --against.
 type billReport struct {
-	Rows      []consortium.BillRow  `json:"rows"`
-	Seed      uint64                `json:"seed"`
-	Simulated bool                  `json:"simulated"`
-	Sizes     []consortium.SizeRow  `json:"sizes"`
-	Draws     []consortium.BillDraw `json:"draws"`
+	Rows      []consortium.BillRow   `json:"rows"`
+	Seed      uint64                 `json:"seed"`
+	Simulated bool                   `json:"simulated"`
+	Sizes     []consortium.SizeRow   `json:"sizes"`
+	Draws     []consortium.BillDraw  `json:"draws"`
+	Doubts    *consortium.DoubtCount `json:"doubts"`
 }
 
 // earlierDraws returns the searches of --against, or nil without that flag.

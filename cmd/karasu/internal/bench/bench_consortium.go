@@ -60,9 +60,10 @@ func (c benchConsortiumCmd) Run(a *cmdutil.App) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.Runs, err)
 	}
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
 	results, err := consortium.Benchmark{
 		Table: table, Scenarios: scenarios, Jobs: c.Jobs, Seed: c.Seed, AloneOnly: c.Solo, Progress: cmdutil.Progress(a, "runs"),
-	}.Run(a.Ctx)
+	}.Run(ctx)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (c benchConsortiumCmd) Run(a *cmdutil.App) error {
 		results[i].Traces = nil
 	}
 	if c.JSON || c.Traces {
-		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "scenarios": results})
+		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "scenarios": results, "doubts": doubts})
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		w.WriteString("scenario  jobs  runs  arm     oracle   saved  missed   worse  gain\n")
@@ -85,5 +86,6 @@ func (c benchConsortiumCmd) Run(a *cmdutil.App) error {
 			}
 		}
 		w.WriteString(consortiumLegend)
+		printDoubts(w, doubts)
 	})
 }

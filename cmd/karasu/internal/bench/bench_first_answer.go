@@ -54,12 +54,13 @@ func (c benchFirstAnswerCmd) Run(a *cmdutil.App) (err error) {
 			return err
 		}
 	}
-	rows, err := b.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	rows, err := b.Run(ctx)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "rows": rows})
+		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "rows": rows, "doubts": doubts})
 	}
 	return a.Print(func(w *bytes.Buffer) {
 		t := report.NewTable("FIRST ANSWER", ">JOBS", ">EXCESS", ">FAILED", ">GAIN", ">EXCESS", ">MISSED", ">GAIN")
@@ -72,6 +73,7 @@ func (c benchFirstAnswerCmd) Run(a *cmdutil.App) (err error) {
 		}
 		t.Print(w, "")
 		w.WriteString(firstAnswerLegend)
+		printDoubts(w, doubts)
 	})
 }
 

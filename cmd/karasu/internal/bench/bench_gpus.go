@@ -59,14 +59,21 @@ func (c benchGPUsCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	choice := consortium.GPUChoice{Table: table, Rounds: c.Rounds, Seed: c.Seed, ProductionRuns: c.ProductionRuns, Progress: cmdutil.Progress(a, "nodes")}
-	result, err := choice.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	result, err := choice.Run(ctx)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, result)
+		return cmdutil.WriteJSON(a.Stdout, struct {
+			*consortium.GPUResult
+			Doubts *consortium.DoubtCount `json:"doubts"`
+		}{result, doubts})
 	}
-	return a.Print(func(w *bytes.Buffer) { printGPUResult(w, result) })
+	return a.Print(func(w *bytes.Buffer) {
+		printGPUResult(w, result)
+		printDoubts(w, doubts)
+	})
 }
 
 // readTable passes the file that a flag names to read.

@@ -80,7 +80,8 @@ func (c benchJoiningCmd) Run(a *cmdutil.App) (err error) {
 			table.HidesNames = c.HiddenNames
 		}
 	}
-	pairs, err := b.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	pairs, err := b.Run(ctx)
 	if err != nil {
 		return err
 	}
@@ -89,9 +90,12 @@ func (c benchJoiningCmd) Run(a *cmdutil.App) (err error) {
 	}
 	cells := consortium.JoiningCells(pairs)
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "simulated": c.isSimulated(), "cells": cells, "pairs": pairs})
+		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "simulated": c.isSimulated(), "cells": cells, "pairs": pairs, "doubts": doubts})
 	}
-	return a.Print(func(w *bytes.Buffer) { printJoining(w, cells) })
+	return a.Print(func(w *bytes.Buffer) {
+		printJoining(w, cells)
+		printDoubts(w, doubts)
+	})
 }
 
 func (c benchJoiningCmd) isSimulated() bool { return len(c.Runs) == 0 && c.Owners == "" }

@@ -65,14 +65,18 @@ func (c benchOwnersCmd) Run(a *cmdutil.App) error {
 	if c.Efficiency > 0 {
 		return c.runStudies(a, owners)
 	}
-	rows, err := owners.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	rows, err := owners.Run(ctx)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, map[string]any{"rows": rows})
+		return cmdutil.WriteJSON(a.Stdout, map[string]any{"rows": rows, "doubts": doubts})
 	}
-	return a.Print(func(w *bytes.Buffer) { c.print(w, rows) })
+	return a.Print(func(w *bytes.Buffer) {
+		c.print(w, rows)
+		printDoubts(w, doubts)
+	})
 }
 
 func readOwners(flag, path string, withInputs bool) (table *consortium.OwnersTable, err error) {
@@ -111,12 +115,13 @@ X ALONE   the largest ratio of a study's core hours to those of the same study a
 `
 
 func (c benchOwnersCmd) runStudies(a *cmdutil.App, owners consortium.Owners) error {
-	rows, err := owners.RunStudies(a.Ctx, float64(c.Efficiency))
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	rows, err := owners.RunStudies(ctx, float64(c.Efficiency))
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return cmdutil.WriteJSON(a.Stdout, map[string]any{"studies": rows})
+		return cmdutil.WriteJSON(a.Stdout, map[string]any{"studies": rows, "doubts": doubts})
 	}
 	withError := func(g *consortium.Gain) string { return fmt.Sprintf("%.2f ± %.2f", g.Mean, g.SE) }
 	t := report.NewTable("POLICY", ">JOBS", ">NEAR 0", ">NEAR 1", ">NEAR 2", ">WASTEFUL", ">FOUND", ">TRIALS", ">SPENT", ">MAX", ">X ALONE")
@@ -135,5 +140,6 @@ func (c benchOwnersCmd) runStudies(a *cmdutil.App, owners consortium.Owners) err
 	return a.Print(func(w *bytes.Buffer) {
 		t.Print(w, "")
 		w.WriteString(studiesLegend)
+		printDoubts(w, doubts)
 	})
 }

@@ -79,14 +79,18 @@ func (c benchPeersCmd) Run(a *cmdutil.App) (err error) {
 		return err
 	}
 	b.SearchRounds = c.SearchRounds
-	rows, err := b.Run(a.Ctx)
+	ctx, doubts := consortium.CountDoubts(a.Ctx)
+	rows, err := b.Run(ctx)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		err = cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "simulated": len(c.Runs) == 0, "rows": rows})
+		err = cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "simulated": len(c.Runs) == 0, "rows": rows, "doubts": doubts})
 	} else {
-		err = a.Print(func(w *bytes.Buffer) { printPeers(w, rows) })
+		err = a.Print(func(w *bytes.Buffer) {
+			printPeers(w, rows)
+			printDoubts(w, doubts)
+		})
 	}
 	if err != nil || c.SVG == "" {
 		return err

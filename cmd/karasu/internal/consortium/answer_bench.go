@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -165,22 +163,4 @@ func (t *Table) settings(w *workload, target float64) *karasuv1.SearchSettings {
 func (t *Table) ask(ctx context.Context, d *daemon, w *workload, target float64) (score, error) {
 	c, err := d.recommend(ctx, t.settings(w, target))
 	return t.score(w, c, target), err
-}
-
-// recommend returns the size that a node names first. A table's runs are true, so their owner confirms them if they are in doubt.
-func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (model.Configuration, error) {
-	request := connect.NewRequest(&karasuv1.RecommendRequest{Settings: s})
-	answer, err := d.api().Recommend(ctx, request)
-	if err == nil && answer.Msg.GetInDoubt() {
-		if err = d.confirm(ctx, s.GetWorkload().GetJob()); err == nil {
-			answer, err = d.api().Recommend(ctx, request)
-		}
-	}
-	if err != nil {
-		return model.Configuration{}, err
-	}
-	if len(answer.Msg.GetPredictions()) == 0 {
-		return model.Configuration{}, errors.New("no size was recommended")
-	}
-	return wire.ToConfiguration(answer.Msg.GetPredictions()[0].GetConfiguration())
 }

@@ -24,6 +24,8 @@ type billedJob struct {
 	// target is in seconds; 0 is none.
 	target float64
 	seed   uint64
+	// baseline is the size that its owner states in a search, or nil.
+	baseline *karasuv1.Configuration
 }
 
 // newBilledJob returns a job with or without a target. Between a quarter and three quarters of its sizes meet a target.

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/optimizer/search/replay"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/proto/karasu/v1/karasuv1connect"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -35,6 +38,8 @@ type billedSearch struct {
 	trials []noisyRun
 	// named is the size that recommend names after the search.
 	named model.Configuration
+	// hadWitness is true if a trial has checked the work of the others.
+	hadWitness bool
 	// held is as in [SearchOutcome].
 	held *float64
 }
@@ -42,12 +47,15 @@ type billedSearch struct {
 // search follows a node's search to its stop or its limit, and passes it to use. It then deletes the search
 // and the job's runs. method "" is the default.
 func (j billedJob) search(ctx context.Context, d *daemon, method string, losing losingTrial, use func(*billedSearch) error) (err error) {
-	started, err := d.api().StartSearch(ctx, connect.NewRequest(&karasuv1.StartSearchRequest{Settings: j.settings(method)}))
+	started, err := d.api().StartSearch(ctx, connect.NewRequest(&karasuv1.StartSearchRequest{Settings: j.settings(method), Baseline: j.baseline}))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, forget(ctx, d.api(), j.name)) }()
 	s := &billedSearch{job: j, daemon: d, losing: losing, state: started.Msg.GetState()}
+	if err := s.stateBaseline(ctx); err != nil {
+		return err
+	}
 	for !s.state.GetNext().GetStop() && len(s.trials) < replay.MaxRuns {
 		if err := s.try(ctx); err != nil {
 			return err
@@ -69,6 +77,20 @@ func (j billedJob) search(ctx context.Context, d *daemon, method string, losing 
 	return use(s)
 }
 
+// stateBaseline tells the node the job's baseline, if it has one, as karasu search run does.
+func (s *billedSearch) stateBaseline(ctx context.Context) error {
+	if s.job.baseline == nil {
+		return nil
+	}
+	terms := &karasuv1.TrialTerms{Baseline: s.job.baseline, MaxRuns: replay.MaxRuns, Parallel: 1, MaxCostUsd: math.MaxFloat32}
+	trials := client.Service(s.daemon.conn, karasuv1connect.NewTrialServiceClient)
+	res, err := trials.ReviewTrials(ctx, connect.NewRequest(&karasuv1.ReviewTrialsRequest{Job: s.job.name, Terms: terms}))
+	if err == nil {
+		s.state = res.Msg.GetState()
+	}
+	return err
+}
+
 // try runs and reports the search's suggestion.
 func (s *billedSearch) try(ctx context.Context) error {
 	c, err := wire.ToConfiguration(s.state.GetNext().GetPrediction().GetConfiguration())
@@ -79,7 +101,7 @@ func (s *billedSearch) try(ctx context.Context) error {
 	if limit := s.state.GetNext().GetLostAfterSeconds(); s.losing == stoppedOnceLost && limit > 0 && run.seconds > limit {
 		run.seconds, run.stopped = limit, true
 	}
-	s.trials = append(s.trials, run)
+	s.trials, s.hadWitness = append(s.trials, run), s.hadWitness || s.state.GetNext().GetChecksWork()
 	s.state, err = report(ctx, s.daemon.api(), s.job.name, run)
 	return err
 }

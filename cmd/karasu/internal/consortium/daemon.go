@@ -90,11 +90,6 @@ func (d *daemon) importRuns(ctx context.Context, runs []model.Run) error {
 	return nil
 }
 
-func (d *daemon) confirm(ctx context.Context, job string) error {
-	_, err := client.Service(d.conn, karasuv1connect.NewReviewServiceClient).ConfirmRuns(ctx, connect.NewRequest(&karasuv1.ConfirmRunsRequest{Job: job}))
-	return err
-}
-
 func (d *daemon) publish(ctx context.Context) error {
 	_, err := client.Service(d.conn, karasuv1connect.NewApprovalServiceClient).ApproveJobs(ctx, connect.NewRequest(&karasuv1.ApproveJobsRequest{Future: true}))
 	if err == nil {

@@ -160,8 +160,12 @@ func (s *gpuSearch) follow(ctx context.Context) (err error) {
 			}
 		}
 	}
-	if c, err := wire.ToConfiguration(state.GetIncumbent().GetConfiguration()); err == nil {
-		s.answer.result = s.sizeOf(c)
+	if hasResult := state.GetIncumbent() != nil; hasResult {
+		named, err := s.daemon.recommend(ctx, settings)
+		if err != nil {
+			return err
+		}
+		s.answer.result = s.sizeOf(named)
 	}
 	return s.scoreForecasts(ctx, afterSearch)
 }

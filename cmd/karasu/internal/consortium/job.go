@@ -104,6 +104,7 @@ func (j *Job) run(ctx context.Context, tuner karasuv1connect.TuneServiceClient, 
 		if answer = res.Msg; strings.Contains(answer.GetReason(), "not possible") {
 			return errors.New(answer.GetReason())
 		}
+		countAnswer(ctx, strings.Contains(answer.GetReason(), "in doubt"))
 	}
 	used, err := wire.ToConfiguration(answer.GetConfiguration())
 	if err != nil {
