@@ -49,15 +49,18 @@ func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work,
 		}
 	}
 	timed, seen := model.Runtimes(points), observe(runs)
+	// A search may have only one size that did the work. Among the dozens of a table, a few are slow for reasons of their own.
+	const sizesPerWitness = 6
+	needed := max(len(timed)/sizesPerWitness, 1)
 	for _, fast := range completed {
-		slow := slices.IndexFunc(timed, func(p model.Point) bool {
-			return isTooFast(fast, p, style) && !wasSlowByChance(p, fast, completed, seen)
+		slow := slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
+			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen)
 		})
-		if slow < 0 {
+		if len(slow) < needed {
 			continue
 		}
 		if len(work.Suspects) == 0 {
-			doubts = []Doubt{{Kind: TooFast, Finding: "a size is far faster than its cores explain: " + curve{timed[slow], fast}.compare(0, 1)}}
+			doubts = []Doubt{{Kind: TooFast, Finding: "a size is far faster than its cores explain: " + curve{slow[0], fast}.compare(0, 1)}}
 		}
 		work.Suspects = append(work.Suspects, fast.Configuration.String())
 	}

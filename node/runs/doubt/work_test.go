@@ -32,6 +32,7 @@ func TestWhichSizesAreTooFast(t *testing.T) {
 		"eight times the cores":        {append(doubling(800), larger(doubling(50))...), model.ComputeBound, nil},
 		"a hang between two sizes":     {doubling(100, 400, 90), model.Caching, nil},
 		"a baseline that was too slow": {append(doubling(20), firstStopped(larger(doubling(1200)))...), model.Caching, []string{"1xbatch"}},
+		"one slow size among twelve":   {doubling(900, 800, 700, 600, 500, 500, 500, 500, 500, 500, 500, 2000), model.Caching, nil},
 		"runs of under a second":       {doubling(0.1, 0.9), model.Caching, nil},
 	} {
 		if work, _ := judge(c.points, c.style); !slices.Equal(work.Suspects, c.want) {
