@@ -82,5 +82,25 @@ func FarSlowerSize(doubts []*karasuv1.Doubt, m rationale.Move, completed []Compl
 	if slowest.Seconds < farSlower*fastSeconds {
 		return nil
 	}
+	// For the lowest cost, the doubt is about the named size itself. For other goals, it is about the whole curve.
+	if m.Goal != rationale.LowestCost && !hasStepAbove(completed, on(completed, m.Named)) {
+		return nil
+	}
 	return wire.FromConfiguration(slowest.Size)
+}
+
+// hasStepAbove reports whether the runtimes from a size's upwards have a gap that no cores explain. An early crash leaves
+// one. Without it, the sizes in between confirm the fast one, as 2,700 and 3,750 seconds do between 2,200 and 6,800.
+func hasStepAbove(completed []Completed, fast Completed) bool {
+	sorted := slices.SortedFunc(slices.Values(completed), func(a, b Completed) int { return cmp.Compare(a.Seconds, b.Seconds) })
+	for _, slower := range sorted {
+		if slower.Seconds <= fast.Seconds {
+			continue
+		}
+		if slower.Seconds >= farSlower*max(fast.cores()/slower.cores(), 1)*fast.Seconds {
+			return true
+		}
+		fast = slower
+	}
+	return false
 }

@@ -34,6 +34,7 @@ func TestInterimSizes(t *testing.T) {
 		"an early crash":                           {"rising", runsOnCores(1, 30, 2, 900, 4, 500), 1, 2, 0},
 		"a forecast from an early crash":           {"superlinear", runsOnCores(1, 900, 2, 500, 4, 30), 6, 1, 0},
 		"a doubt that suspects no crash":           {"weak-scaling", runsOnCores(1, 30, 2, 900), 1, 1, 0},
+		"a curve that rises step by step":          {"rising", runsOnCores(4, 2200, 8, 2700, 16, 3750, 32, 6800), 4, 4, 0},
 		"a slowest size that is late":              {"rising", runsOnCores(1, 30, 2, 900, 4, 500), 1, 4, 600},
 		"a build whose first run filled its cache": {"flat", runsOnCores(1, 96, 2, 23, 4, 22, 1, 24), 1, 4, 60},
 	} {
