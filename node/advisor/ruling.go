@@ -80,34 +80,10 @@ func (found *answer) proposal(q question) rationale.Proposal {
 	if len(p.Others) > 0 {
 		p.Size, p.Others = p.Others[0], p.Others[1:]
 	}
-	switch inUse := ev.sizeInUse(); {
-	case found.review.analysis != nil:
-		p.Size = report.SizeOfPoint(report.SizeOnly(found.review.analysis).GetAdvice().GetProposed())
-	case found.gainsNothing(q, inUse):
-		p.Size = inUse.GetConfiguration()
+	if analysis := found.review.analysis; analysis != nil { // the ranking has a first size even if that gives no advice
+		p.Size = report.SizeOfPoint(report.SizeOnly(analysis).GetAdvice().GetProposed())
 	}
 	return p
-}
-
-// gainsNothing reports whether a job should stay on the size in use, which may be nil, because that meets the limits,
-// and the first option is either no better or unlikely to meet them.
-func (found *answer) gainsNothing(q question, inUse *karasuv1.Prediction) bool {
-	ev, size := found.model, jobs.Configuration(inUse.GetConfiguration())
-	isPlainRanking := found.concluded == nil && found.scaling == nil && len(found.ranking.front) == 0 && len(found.ranking.options) > 0
-	if inUse == nil || !isPlainRanking || ev.lacksEvidence() || ev.jobModel() == nil || !q.stated.Listed.Admits(size) {
-		return false
-	}
-	isSure := func(p *karasuv1.Prediction) bool {
-		return p.ProbabilityOfMeetingTarget == nil || p.GetProbabilityOfMeetingTarget() >= ev.requiredConfidence()
-	}
-	if ev.whyOutgrown() != "" || report.WhyRuledOut(found.review.ruledOut, inUse.GetConfiguration()) != "" || !isSure(inUse) {
-		return false
-	}
-	first := found.ranking.options[0].message()
-	objective := report.Primary(report.CostUnit(ev.unit()).Settings(&karasuv1.SearchSettings{Objective: ev.goal.ObjectiveNames()}).GetObjective())
-	before, after := report.PredictedValue(inUse, objective), report.PredictedValue(first, objective)
-	isLastResort := !isSure(first) && found.safe == nil
-	return before != nil && after != nil && (*after >= *before || isLastResort)
 }
 
 // accepted returns the ranking with the size of its own proposal first.

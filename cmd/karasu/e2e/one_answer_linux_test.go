@@ -237,7 +237,7 @@ func (o *organisation) faultOfText(q inquiry, r *karasuv1.RecommendResponse) str
 	text, want := o.must(q.command()...), r.GetAnswer().GetPrediction()
 	headline, _, _ := strings.Cut(text, "\n")
 	size, named := report.Configuration(want.GetConfiguration()), regexp.MustCompile(`\b\d+x[\w.-]*\w`).FindAllString(headline, -1)
-	advised := regexp.MustCompile(`(?:Use|Keep|best is|closest is|candidate is|answer is|Start with|up to) (\d+x[\w.-]*\w)`).FindStringSubmatch(headline)
+	advised := regexp.MustCompile(`(?:Use|Keep|best is|closest is|listed size is|answer is|Start with|up to) (\d+x[\w.-]*\w)`).FindStringSubmatch(headline)
 	switch isStudy := r.GetScaling() != nil; {
 	case want == nil && advised == nil:
 		return ""
