@@ -101,13 +101,10 @@ class Recommendation:
         A job whose runs are in doubt, or whose logs give no advice, keeps its size.
         This raises LookupError if the answer names no size.
         """
-        answer = self.raw.get("answer", {})
-        best = answer.get("fixed") or answer.get("prediction")
-        if not best:
+        if self.raw.get("answer", {}).get("action") == "ANSWER_ACTION_NONE":
             raise LookupError("no size can be recommended; karasu recommend says why")
-        if not self.runtime_known:
-            best = {"configuration": best["configuration"]}
-        return Prediction.from_json(best)
+        # Only a Slurm job without a search has an answer, but no predictions.
+        return self.predictions[0] if self.predictions else Prediction.from_json(self.raw["latest"])
 
     @classmethod
     def from_json(cls, message: Message) -> Recommendation:
