@@ -44,11 +44,14 @@ func printMeasured(w *bytes.Buffer, settings *karasuv1.SearchSettings, r *karasu
 	fmt.Fprintf(w, "Next: measure other sizes with karasu search run --job %s --efficiency 70%% -- sbatch SCRIPT\n", Clean(terminal.ShellWord(settings.GetWorkload().GetJob())))
 }
 
-// fallbackHeadline replaces the headline of an analysis after a lost run, or beside an uncompared baseline. It is "" otherwise.
+// FallsBack reports whether the job's size in production takes the place of an analysis's advice and its reason, as after a
+// lost run or beside an uncompared baseline.
+func FallsBack(j *karasuv1.JobAnalysis) bool {
+	hasMoved := j.GetProduction().GetScaleOut() == j.GetScaleOut()
+	return rationale.ReplacesAnswer(j.GetProduction()) && !hasMoved && !ProposesChange(j) && !IsInDoubt(j)
+}
+
 func fallbackHeadline(p *karasuv1.ProductionSize) string {
-	if !rationale.ReplacesAnswer(p) {
-		return ""
-	}
 	return Clean(fmt.Sprintf("Use %s, because %s.", Configuration(ProductionConfiguration(p)), p.GetObjection()))
 }
 

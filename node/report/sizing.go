@@ -95,9 +95,8 @@ func AdviceHeadline(j *karasuv1.JobAnalysis) string {
 	if IsInDoubt(j) {
 		return InDoubtHeadline(j.GetProduction(), SizeOfPoint(j.GetSuggested()))
 	}
-	hasMoved := j.GetProduction().GetScaleOut() == j.GetScaleOut()
-	if text := fallbackHeadline(j.GetProduction()); text != "" && !hasMoved && !ProposesChange(j) {
-		return text
+	if FallsBack(j) {
+		return fallbackHeadline(j.GetProduction())
 	}
 	if lacksResult(j) {
 		return fmt.Sprintf("Keep %s, since production does not get %s.",

@@ -18,7 +18,11 @@ func PrintAdvice(w *bytes.Buffer, j *karasuv1.JobAnalysis) {
 	a := j.GetAdvice()
 	fmt.Fprintf(w, "%s: %s\n", Clean(j.GetJob()), AdviceHeadline(j))
 	printSteps(w, a)
-	printReasons(w, a, a.GetReason())
+	why := a.GetReason()
+	if FallsBack(j) {
+		why = nil
+	}
+	printReasons(w, a, why)
 	if other := a.GetAlternative(); other != nil {
 		printIndented(w, AlternativeHeadline(j))
 		printFlags(w, "    ", other.GetSettings())

@@ -25,7 +25,7 @@ func formats() template.FuncMap {
 		"clean": report.Clean, "dash": report.Dash, "input": report.PublishedInput, "metrics": report.Metrics, "listed": report.Listed,
 		"number": report.Number, "counted": report.Counted[uint32], "count": report.Counted[int], "figure": report.Figure,
 		"seconds": duration, "bytes": report.Size, "percent": report.Percent, "fraction": report.Fraction,
-		"prose": prose, "sizeOf": sizeOf, "inDoubt": report.IsInDoubt, "onDoubtedSize": report.IsOnDoubtedSize, "states": report.TuningStates, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
+		"prose": prose, "sizeOf": sizeOf, "inDoubt": report.IsInDoubt, "fallsBack": report.FallsBack, "onDoubtedSize": report.IsOnDoubtedSize, "states": report.TuningStates, "proposes": report.ProposesChange, "basis": report.ScalingBasis, "conf": report.ConfFlags,
 		"alternative": report.AlternativeHeadline, "backtest": report.BacktestText, "sentences": report.FindingSentences,
 		"outcomes": report.PeerOutcomesText, "savings": report.SavingsHeadline, "verdict": report.CheckpointVerdict, "steps": report.CheckpointSteps, "plan": report.ElasticPlan,
 		"shell": terminal.ShellWord, "capital": capital, "sentence": sentence, "dollars": dollars, "cost": cost, "costOf": costOf, "saved": saved, "margins": margins, "size": size, "when": when,

@@ -66,7 +66,9 @@ func (s *site) recommend(ctx context.Context, asked *karasuv1.AnalyzeJobRequest,
 	isFirst := func(c *karasuv1.Configuration) bool { return sameSize(c, first.GetConfiguration()) }
 	out := &recommendation{Prediction: first, IsOther: !sameSize(first.GetConfiguration(), advised), IsTried: slices.ContainsFunc(res.GetTried(), isFirst)}
 	const clearlySlower = 1.1
-	if before := advised.GetRuntimeSeconds(); before > 0 && first.GetRuntimeSeconds() >= clearlySlower*before {
+	if report.FallsBack(j) {
+		out.IsOther = !sameSize(first.GetConfiguration(), report.ProductionConfiguration(j.GetProduction()))
+	} else if before := advised.GetRuntimeSeconds(); before > 0 && first.GetRuntimeSeconds() >= clearlySlower*before {
 		out.Slowdown = first.GetRuntimeSeconds() / before
 	}
 	return out, nil

@@ -128,6 +128,8 @@ func Decide(f Facts) Decision {
 	// 8. Without a result, it gets its own size, its imported size or its largest trial.
 	case present.Size != nil:
 		return Decision{present, rationale.Own, objection}
+	case f.Own != nil:
+		return Decision{Baseline{Size: f.Own, AwaitsSearch: true}, rationale.Own, objection}
 	case f.Imported != nil:
 		return Decision{Baseline{Size: f.Imported}, rationale.Imported, objection}
 	case f.LargestTrial != nil:

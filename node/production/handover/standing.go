@@ -188,7 +188,7 @@ func (s Standing) objectionConcerns(p rationale.Proposal, next Decision) bool {
 	switch {
 	case p.ListsSizes && p.Size.GetMachineType() != next.Size.GetMachineType():
 		return false
-	case p.IsOfSearch, s.Script != nil, next.Objection == rationale.Uncompared && !p.ListsSizes:
+	case p.IsOfSearch, s.Script != nil, !p.ListsSizes && (next.Objection == rationale.Uncompared || next.Objection == rationale.NoTrial):
 		return true
 	case s.Lost == nil, p.AddsMemory:
 		return false

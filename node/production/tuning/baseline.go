@@ -8,11 +8,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // This file collects the facts for [handover.Decide], and stores its decision.
@@ -114,7 +116,7 @@ func (l *ledger) facts(r *karasuv1.BeginRunRequest, c change) handover.Facts {
 }
 
 // ownSize returns the size in the job's script or defaults. A command without one has the latest other baseline on which it has
-// completed, or else the baseline of its search. It is nil if there is none.
+// completed, or else the baseline of its search or the size of its imported runs. It is nil if there is none.
 func (l *ledger) ownSize() *karasuv1.Configuration {
 	if own, err := l.spelled(l.state.GetSettings().GetBaseline()); own != nil && err == nil {
 		return own
@@ -131,6 +133,13 @@ func (l *ledger) ownSize() *karasuv1.Configuration {
 	}
 	if named := l.terms.GetBaseline(); isFallback(named) {
 		return named
+	}
+	if !l.state.GetBaselineFromSearch() {
+		return nil
+	}
+	imported := slices.DeleteFunc(slices.Clone(l.comparableRuns()), func(r model.Run) bool { return job.IsProduction(r.Origin) })
+	if size, isKnown := jobs.SizeInProduction(imported); isKnown && isFallback(wire.FromConfiguration(size)) {
+		return wire.FromConfiguration(size)
 	}
 	return nil
 }

@@ -34,18 +34,26 @@ func (l *ledger) importedBaseline(ctx context.Context, latest *model.Run) (*kara
 
 // importedSize is [ledger.importedBaseline], or nil if the job has no imported size that its client can apply.
 func (l *ledger) importedSize(ctx context.Context, r *karasuv1.BeginRunRequest) (*karasuv1.Configuration, error) {
+	if latest := l.latestImported(r); latest != nil {
+		return l.importedBaseline(ctx, latest)
+	}
+	return nil, nil
+}
+
+// latestImported returns the job's latest run if that was imported, and the request's client can apply its size.
+func (l *ledger) latestImported(r *karasuv1.BeginRunRequest) *model.Run {
 	latest := l.latestAmong(l.withChosenSizes(l.runs))
 	if latest == nil || latest.Trial {
-		return nil, nil
+		return nil
 	}
 	// spark-submit sets executors, so a number of machines is no baseline for it.
 	if _, executors := model.ParseExecutorShape(latest.Configuration.MachineType); !executors && r.GetFramework() == "spark" {
-		return nil, nil
+		return nil
 	}
 	if r.GetTakesOnlyNodes() && allocation.CountsDerivedParts(latest.Allocation, latest.Configuration.MachineType) {
-		return nil, nil
+		return nil
 	}
-	return l.importedBaseline(ctx, latest)
+	return latest
 }
 
 // withChosenSizes returns the runs whose size may become a baseline. That excludes an allocation, and what a Slurm script

@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // This file collects the facts for [handover.Interim].
@@ -34,9 +35,7 @@ func (l *ledger) interimSize(ctx context.Context, r *karasuv1.BeginRunRequest, f
 	}
 	move := rationale.Move{Named: found.Size, Goal: rationale.GoalOfSearch(found.Settings)}
 	if f.Search == nil {
-		if move.Named, err = l.suggestedByTable(ctx, r, f.Present); err != nil {
-			return none, err
-		}
+		move.Named = l.suggestedByTable(ctx, r, f.Present)
 	}
 	if move.Named == nil || !rationale.InDoubt(doubts, move) {
 		return none, nil
@@ -48,22 +47,22 @@ func (l *ledger) interimSize(ctx context.Context, r *karasuv1.BeginRunRequest, f
 	return interim, nil
 }
 
-// suggestedByTable returns the first size of a recommendation for a job that would start on the size of its imported runs, if
-// they were not in doubt. It is nil for any other.
-func (l *ledger) suggestedByTable(ctx context.Context, r *karasuv1.BeginRunRequest, present handover.Baseline) (*karasuv1.Configuration, error) {
+// suggestedByTable returns the first size of a recommendation for a job whose runs were imported. It is nil for any other.
+func (l *ledger) suggestedByTable(ctx context.Context, r *karasuv1.BeginRunRequest, present handover.Baseline) *karasuv1.Configuration {
 	if present.IsInterim {
-		return present.Size, nil
+		return present.Size
 	}
-	imported, err := l.importedSize(ctx, r)
-	if imported == nil || err != nil {
-		return nil, err
+	latest := l.latestImported(r)
+	if latest == nil {
+		return nil
 	}
+	imported := wire.FromConfiguration(latest.Configuration)
 	question := &karasuv1.SearchSettings{Workload: &karasuv1.Workload{Job: l.status.GetJob()}, TargetSeconds: r.GetTargetSeconds()}
 	if !r.GetVaryMachineType() {
 		question.MachineTypes = []string{imported.GetMachineType()}
 	}
 	ranked, _ := l.advisor.Recommend(ctx, question, nil) // the run needs a size even without a ranking
-	return cmp.Or(ranked.GetAnswer().GetPrediction().GetConfiguration(), imported), nil
+	return cmp.Or(ranked.GetAnswer().GetPrediction().GetConfiguration(), imported)
 }
 
 // targetOf returns how long the run of a request may take, or 0. The settings of the job's search may be nil.

@@ -36,8 +36,16 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	}
 	uncompared := state.GetUncomparedBaseline()
 	if result == nil {
-		if uncompared != nil && canApply(r, uncompared) {
-			f.Own, f.Search = cmp.Or(f.Own, uncompared), &handover.Search{Objection: rationale.Uncompared}
+		named := l.terms.GetBaseline()
+		if !canApply(r, named) {
+			return nil
+		}
+		f.Own = cmp.Or(f.Own, named)
+		switch objection := handover.ObjectionTo(state, nil, false, 0); {
+		case uncompared != nil:
+			f.Search = &handover.Search{Objection: rationale.Uncompared}
+		case objection == rationale.NoTrial:
+			f.Search = &handover.Search{Objection: objection}
 		}
 		return nil
 	}
