@@ -86,13 +86,14 @@ func TestASingleTrialThatCrashesUnseenIsNoResult(t *testing.T) {
 	for name, c := range map[string]struct {
 		onOne, onFour fatedRun
 		best          string
+		isInDoubt     bool
 	}{
-		"one-crash":   {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 5500, completes}, ""},
-		"two-crashes": {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 20, crashesUnseen}, ""},
-		"short-job":   {fatedRun{1, 20, completes}, fatedRun{4, 9, completes}, "1xm5.xlarge"},
+		"one-crash":   {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 5500, completes}, "4xm5.xlarge", true},
+		"two-crashes": {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 20, crashesUnseen}, "1xm5.xlarge", true},
+		"short-job":   {fatedRun{1, 20, completes}, fatedRun{4, 9, completes}, "1xm5.xlarge", false},
 	} {
 		j := home.overwrites(name, []fatedRun{c.onOne, c.onFour}, 0)
-		if s := j.search("--nodes 1,4"); s.Best != c.best {
+		if s := j.search("--nodes 1,4"); s.Best != c.best || (s.Suggested != "") != c.isInDoubt {
 			t.Errorf("%s: after %v, the search names %q\n%s", name, j.runs(), s.Best, s.notes)
 		}
 	}

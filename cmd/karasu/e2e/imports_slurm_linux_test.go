@@ -100,7 +100,7 @@ func TestRecommendSaysWhatItCannotHandToProduction(t *testing.T) {
 
 	w = newWorkplace(t, newLocalHome(t, "uni", ""), fmt.Sprintf(journeyScript, 8, 600, 9000, 20000))
 	w.line(studyOfMD + "--max-runs 1" + submitMD)
-	w.types("recommend --job md", "", 0, "use 8xmain instead of", "because the job's study is unfinished")
+	w.types("recommend --job md", "", 0, "Keep 8xmain, because the job's study is unfinished")
 	w.types("run --job md"+submitMD, "", 0, "md on 8xmain")
 	w.line(resumeMD + submitMD)
 	w.types("run --job md"+submitMD, "", 0, "md on 2xmain")

@@ -190,6 +190,9 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	switch w := want.(type) {
 	case map[string]any:
 		for key, v := range w {
+			if key == "exempt_sizes" { // up to 0.16.0; the changelog names its successors
+				continue
+			}
 			wasLeftEmpty := key == "stop_reason" && v == "" && strings.Contains(path, "search list") // up to 0.15.0
 			now := got.(map[string]any)[key]
 			// Up to 0.15.0, that list did not end with the run's own version.

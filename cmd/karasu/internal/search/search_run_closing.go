@@ -7,6 +7,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -20,6 +21,10 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 	switch {
 	case hasResult && r.IsOutputIncomplete:
 		handed, _ := c.productionSize(a, *r) // the best size completes the output too
+		// A job that is being measured again keeps a size of its earlier command, on which this one may not work.
+		if handed.IsInDoubt() && report.IsRemeasuring(r.State) {
+			handed.Size = farSlowerSize(r.State, r.Best.GetRun().GetConfiguration())
+		}
 		return runner.Close(a.Ctx, r, handed.Size, trials.LastDidNotComplete)
 	case hasEndedByItself && r.IsOutputIncomplete:
 		// The search fails in any case, and its own error comes last.
