@@ -54,7 +54,7 @@ func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work,
 	needed := max(len(timed)/sizesPerWitness, 1)
 	for _, fast := range completed {
 		slow := slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
-			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen)
+			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen) || slowsGradually(fast, p, timed)
 		})
 		if len(slow) < needed {
 			continue
@@ -101,6 +101,26 @@ func wasSlowByChance(slow, fast model.Point, completed []model.Point, seen obser
 		isNoSmaller := areComparable(p, slow) && cores(p) >= cores(slow) && !hasLessMemory(p, slow)
 		return isNoSmaller && p.Configuration != fast.Configuration && seen.keepsUp(p.Configuration, fast.Configuration)
 	})
+}
+
+// slowsGradually reports whether the sizes from a fast one up to a slow one get slower only as communication can make them:
+// from each to the next, by no more than the ratio of their nodes. An early crash leaves a step instead. Such a job is truly
+// faster on fewer nodes, and may need them to meet its deadline.
+func slowsGradually(fast, slow model.Point, timed []model.Point) bool {
+	from, to := fast.Configuration, slow.Configuration
+	between := curve(slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
+		return p.Configuration.MachineType != from.MachineType || p.Configuration.ScaleOut < from.ScaleOut || p.Configuration.ScaleOut > to.ScaleOut
+	}))
+	if to.MachineType != from.MachineType || len(between) < 2 {
+		return false
+	}
+	slices.SortFunc(between, func(a, b model.Point) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
+	for i := 1; i < len(between); i++ {
+		if between.speedUp(i, i-1) > min(max(between.growth(i-1, i), aboutAsFast), maxUnexplained) {
+			return false
+		}
+	}
+	return true
 }
 
 func completedOf(points []model.Point) []model.Point {

@@ -29,6 +29,7 @@ func TestWhichSizesAreTooFast(t *testing.T) {
 		"a crash on another type":      {append(doubling(40), larger(doubling(200))...), model.Caching, []string{"1xbatch"}},
 		"a cache that fits":            {doubling(3000, 1500, 100), model.Caching, nil},
 		"slower on more nodes":         {doubling(1284, 1500, 2198), model.Caching, nil},
+		"gradually slower on more":     {doubling(1000, 1500, 2400, 4200), model.Caching, nil},
 		"eight times the cores":        {append(doubling(800), larger(doubling(50))...), model.ComputeBound, nil},
 		"a hang between two sizes":     {doubling(100, 400, 90), model.Caching, nil},
 		"a baseline that was too slow": {append(doubling(20), firstStopped(larger(doubling(1200)))...), model.Caching, []string{"1xbatch"}},

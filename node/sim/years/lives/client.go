@@ -147,7 +147,7 @@ func (r *Record) search(ctx context.Context, d Daemon) (hasResult bool, err erro
 		return false, err
 	}
 	handover, err := d.BeginRun(ctx, connect.NewRequest(&karasuv1.BeginRunRequest{Job: years.JobName, DryRun: true}))
-	if err != nil || handover.Msg.GetConfiguration() == nil {
+	if err != nil || !handover.Msg.GetBaselineFromSearch() { // the owner of a job in doubt states its own size
 		return false, err
 	}
 	r.Baseline, err = r.indexOf(state.GetIncumbent().GetConfiguration())
