@@ -168,7 +168,7 @@ func doubtMessage(w model.Workload, d doubt.Doubt, sizes SizeFacts) *karasuv1.Do
 		ScalesUpToFastSize: d.ScalesUpToFastSize,
 	}
 	if d.Kind.IsAboutShape() && sizes.Work != nil {
-		m.Work = &karasuv1.WorkEvidence{EqualRuntimes: sizes.Work.HasEqualRuntimes, SuspectSizes: sizes.Work.Suspects}
+		m.Work = &karasuv1.WorkEvidence{EqualRuntimes: sizes.Work.HasEqualRuntimes, SuspectSizes: sizes.Work.Suspects, MayBeCommunication: sizes.Work.MayBeCommunication}
 	}
 	if m.GetWork() != nil || d.Kind.IsAboutFailures() {
 		m.TriedSizes = sizes.Tried

@@ -27,6 +27,8 @@ type Work struct {
 	HasEqualRuntimes bool
 	// Suspects are the sizes that are too fast, each spelled as [model.Configuration.String] does.
 	Suspects []string
+	// MayBeCommunication is true if only a wide gap between two sizes makes them suspect: see [slowsGradually].
+	MayBeCommunication bool
 }
 
 // OfWork judges the points of some runs. It also returns the doubts that state its result, for a job whose curve has none.
@@ -54,11 +56,13 @@ func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work,
 	needed := max(len(timed)/sizesPerWitness, 1)
 	for _, fast := range completed {
 		slow := slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
-			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen) || slowsGradually(fast, p, timed)
+			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen) || slowsGradually(fast, p, timed, maxUnexplained)
 		})
 		if len(slow) < needed {
 			continue
 		}
+		hasStep := slices.ContainsFunc(slow, func(p model.Point) bool { return !slowsGradually(fast, p, timed, math.Inf(1)) })
+		work.MayBeCommunication = !hasStep && (work.MayBeCommunication || len(work.Suspects) == 0)
 		if len(work.Suspects) == 0 {
 			doubts = []Doubt{{Kind: TooFast, Finding: "a size is far faster than its cores explain: " + curve{slow[0], fast}.compare(0, 1)}}
 		}
@@ -105,8 +109,8 @@ func wasSlowByChance(slow, fast model.Point, completed []model.Point, seen obser
 
 // slowsGradually reports whether the sizes from a fast one up to a slow one get slower only as communication can make them:
 // from each to the next, by no more than the ratio of their nodes. An early crash leaves a step instead. Such a job is truly
-// faster on fewer nodes, and may need them to meet its deadline.
-func slowsGradually(fast, slow model.Point, timed []model.Point) bool {
+// faster on fewer nodes, and may need them to meet its deadline. A wide gap could hide a step, which maxStep limits.
+func slowsGradually(fast, slow model.Point, timed []model.Point, maxStep float64) bool {
 	from, to := fast.Configuration, slow.Configuration
 	between := curve(slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
 		return p.Configuration.MachineType != from.MachineType || p.Configuration.ScaleOut < from.ScaleOut || p.Configuration.ScaleOut > to.ScaleOut
@@ -116,7 +120,7 @@ func slowsGradually(fast, slow model.Point, timed []model.Point) bool {
 	}
 	slices.SortFunc(between, func(a, b model.Point) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
 	for i := 1; i < len(between); i++ {
-		if between.speedUp(i, i-1) > min(max(between.growth(i-1, i), aboutAsFast), maxUnexplained) {
+		if between.speedUp(i, i-1) > min(max(between.growth(i-1, i), aboutAsFast), maxStep) {
 			return false
 		}
 	}

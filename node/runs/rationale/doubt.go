@@ -27,6 +27,9 @@ func (m Move) isWithheldBy(d *karasuv1.Doubt) bool {
 
 	// The lowest cost needs no plausible curve, but only a size on which the job does its work.
 	case m.Goal == LowestCost && work != nil:
+		if ownIsAsFast := isAmong(m.Own, work.GetSuspectSizes()); ownIsAsFast && work.GetMayBeCommunication() {
+			return false
+		}
 		mayAllHaveCrashed := work.GetEqualRuntimes() && !ownHasRun
 		isForecast := !isAmong(m.Named, d.GetTriedSizes()) // it is based on all runs, including the suspect ones
 		return mayAllHaveCrashed || isAmong(m.Named, work.GetSuspectSizes()) || isForecast && len(work.GetSuspectSizes()) > 0

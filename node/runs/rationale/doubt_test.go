@@ -18,6 +18,7 @@ func TestWhichMovesADoubtWithholds(t *testing.T) {
 		tooFast   = &karasuv1.Doubt{Kind: "too-fast", TriedSizes: tried, Work: &karasuv1.WorkEvidence{SuspectSizes: tried[:1]}}
 		confirmed = &karasuv1.Doubt{Kind: "too-fast", TriedSizes: tried, Work: tooFast.GetWork(), Confirmed: true}
 		peaked    = &karasuv1.Doubt{Kind: "rising", TriedSizes: tried, Work: tooFast.GetWork(), ScalesUpToFastSize: true}
+		chatty    = &karasuv1.Doubt{Kind: "rising", TriedSizes: tried, Work: &karasuv1.WorkEvidence{SuspectSizes: tried[:2], MayBeCommunication: true}}
 		oneSize   = &karasuv1.Doubt{Kind: "one-size", TriedSizes: tried}
 	)
 	for name, c := range map[string]struct {
@@ -34,6 +35,8 @@ func TestWhichMovesADoubtWithholds(t *testing.T) {
 		"slower on more nodes":                         {slower, Move{nil, on(1), LowestCost}, false},
 		"slower on more nodes, for the fastest size":   {slower, Move{on(8), on(1), OtherGoal}, true},
 		"to a suspect size":                            {tooFast, Move{on(8), on(1), LowestCost}, true},
+		"from a size that is as fast":                  {chatty, Move{on(2), on(1), LowestCost}, false},
+		"from the slow size across a gap":              {chatty, Move{on(8), on(1), LowestCost}, true},
 		"to another measured size":                     {tooFast, Move{on(8), on(2), LowestCost}, false},
 		"to a size that suspect runs forecast":         {tooFast, Move{on(8), on(3), LowestCost}, true},
 		"to any size, as in tuning":                    {tooFast, Move{on(8), nil, LowestCost}, true},

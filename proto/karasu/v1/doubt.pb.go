@@ -211,9 +211,11 @@ type WorkEvidence struct {
 	// All completed sizes are about equally fast, so only a job whose own size has run may move.
 	EqualRuntimes bool `protobuf:"varint,1,opt,name=equal_runtimes,json=equalRuntimes,proto3" json:"equal_runtimes,omitempty"`
 	// The sizes that are far faster than their cores explain, each spelled as in 8xm5.xlarge.
-	SuspectSizes  []string `protobuf:"bytes,2,rep,name=suspect_sizes,json=suspectSizes,proto3" json:"suspect_sizes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SuspectSizes []string `protobuf:"bytes,2,rep,name=suspect_sizes,json=suspectSizes,proto3" json:"suspect_sizes,omitempty"`
+	// Communication could explain the slow sizes. If the job's own size is a suspect, it then clears all of them.
+	MayBeCommunication bool `protobuf:"varint,3,opt,name=may_be_communication,json=mayBeCommunication,proto3" json:"may_be_communication,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *WorkEvidence) Reset() {
@@ -258,6 +260,13 @@ func (x *WorkEvidence) GetSuspectSizes() []string {
 		return x.SuspectSizes
 	}
 	return nil
+}
+
+func (x *WorkEvidence) GetMayBeCommunication() bool {
+	if x != nil {
+		return x.MayBeCommunication
+	}
+	return false
 }
 
 // RunDoubt is a reason that the source of a run gives to doubt it. It is never published.
@@ -664,10 +673,11 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\vtried_sizes\x18\xd4\x01 \x03(\tR\n" +
 	"triedSizes\x12,\n" +
 	"\x04work\x18\xd5\x01 \x01(\v2\x17.karasu.v1.WorkEvidenceR\x04work\x123\n" +
-	"\x16scales_up_to_fast_size\x18\xd6\x01 \x01(\bR\x12scalesUpToFastSizeJ\x06\b\xd3\x01\x10\xd4\x01R\fexempt_sizes\"Z\n" +
+	"\x16scales_up_to_fast_size\x18\xd6\x01 \x01(\bR\x12scalesUpToFastSizeJ\x06\b\xd3\x01\x10\xd4\x01R\fexempt_sizes\"\x8c\x01\n" +
 	"\fWorkEvidence\x12%\n" +
 	"\x0eequal_runtimes\x18\x01 \x01(\bR\requalRuntimes\x12#\n" +
-	"\rsuspect_sizes\x18\x02 \x03(\tR\fsuspectSizes\"\x9a\x01\n" +
+	"\rsuspect_sizes\x18\x02 \x03(\tR\fsuspectSizes\x120\n" +
+	"\x14may_be_communication\x18\x03 \x01(\bR\x12mayBeCommunication\"\x9a\x01\n" +
 	"\bRunDoubt\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x14\n" +
