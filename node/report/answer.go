@@ -59,7 +59,8 @@ func WhyNotAsRanked(r *karasuv1.RecommendResponse) string {
 // rulingHeadline states an answer that is not as ranked. It is "" for any other.
 func rulingHeadline(r *karasuv1.RecommendResponse) string {
 	a, why := r.GetAnswer(), WhyNotAsRanked(r)
-	size, text := SizeForScripts(a), ""
+	size := SizeForScripts(a)
+	var text string
 	switch {
 	case why == "":
 		return ""
