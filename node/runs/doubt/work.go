@@ -43,7 +43,9 @@ func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work,
 	}
 	work := &Work{HasEqualRuntimes: Spread(points) <= EqualRatio}
 	completed := completedOf(points)
-	if work.HasEqualRuntimes && len(completed) > 0 {
+	// Many real jobs gain only a fifth from six times the nodes. Runs outside a search are doubted only if they are flat.
+	hasOnlyTrials := !slices.ContainsFunc(runs, func(r model.Run) bool { return !r.Trial })
+	if work.HasEqualRuntimes && hasOnlyTrials && len(completed) > 0 {
 		byCores := func(a, b model.Point) int { return cmp.Compare(cores(a), cores(b)) }
 		small, large := slices.MinFunc(completed, byCores), slices.MaxFunc(completed, byCores)
 		if areComparable(small, large) && cores(large) >= WitnessGrowth*cores(small) {

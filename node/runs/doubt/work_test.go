@@ -9,11 +9,14 @@ import (
 	"github.com/karasu-project/karasu/model"
 )
 
-// judge gives each point one run.
+// judge gives each point one trial.
 func judge(points []model.Point, style model.Style) (*Work, []Doubt) {
 	var runs []model.Run
 	for _, p := range points {
 		runs = append(runs, runsOn(p, math.Exp(p.LogRuntime))...)
+	}
+	for i := range runs {
+		runs[i].Trial = true
 	}
 	return OfWork(points, runs, style)
 }
@@ -54,6 +57,13 @@ func TestEqualRuntimesAreADoubtOnlyOnVeryDifferentSizes(t *testing.T) {
 		if work, doubts := judge(c.points, model.Caching); work.HasEqualRuntimes != c.areEqual || (len(doubts) > 0) != c.isDoubtful {
 			t.Errorf("%s: got %+v and %v", name, work, doubts)
 		}
+	}
+}
+
+func TestATableThatScalesPoorlyIsNoDoubt(t *testing.T) {
+	points := doubling(125, 110, 100)
+	if _, doubts := OfWork(points, runsOn(points[0], 125), model.Caching); len(doubts) > 0 {
+		t.Error(doubts)
 	}
 }
 
