@@ -88,7 +88,10 @@ func (ev *evaluation) lacksBaselineRun(r runtimes) bool {
 		return false
 	}
 	if r.checksWork {
-		return r.areEqual || r.isFlat
+		// A user who lists only one larger size has chosen it, and no trial can compare it with the baseline.
+		only := ev.configuration(0)
+		isChosen := len(ev.problem.Candidates) == 1 && only.MachineType == baseline.MachineType && only.ScaleOut > baseline.ScaleOut
+		return (r.areEqual || r.isFlat) && !isChosen
 	}
 	isLarger := float64(baseline.ScaleOut) > r.largest(nodesOf)
 	return r.areEqual && isLarger || r.isFlat && !doubt.MayDependOnSize(ev.counted)
