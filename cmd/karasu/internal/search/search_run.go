@@ -228,20 +228,22 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 	if err != nil {
 		return nil, err
 	}
-	launch := wrapper.Launch{Launcher: launcher, Supervisor: []string{self, "search", "supervise"}, Stdin: repeatableInput(a), Stdout: a.Stdout, Stderr: a.Stderr}
+	launch := wrapper.Launch{Supervisor: []string{self, "search", "supervise"}, Stdin: repeatableInput(a), Stdout: a.Stdout, Stderr: a.Stderr}
 	if c.JSON {
 		launch.Stdout = a.Stderr
 	}
 	progress := progress{app: a, isBrief: c.isBrief(a)}
-	return trials.New(a.Ctx, state, trials.Options{
-		Daemon: client, Journal: journal, Logbook: c.logbook, SharesDaemon: !a.StartsDaemon(),
-		Launch: launch, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher),
+	terms := trials.Terms{
+		Launcher: launcher, Short: c.short.study, Excluded: c.Exclude, Baseline: c.statedBaseline(launcher), Repeat: c.repeatAdvice(),
 		Limits: trials.Limits{
 			Runs: c.maxRuns(), HasDefaultRuns: c.MaxRuns == nil, MinRuns: c.MinRuns, Repeats: c.Repeats, Parallel: c.Parallel,
 			USD: c.maxCostUSD(), CoreHours: c.maxCoreHours(), HasDefaultCost: c.statedLimit() == "", StopsAtCost: c.stopsAtCost(launcher),
 		},
+	}
+	return trials.New(a.Ctx, state, terms, trials.Options{
+		Daemon: client, Journal: journal, Logbook: c.logbook, SharesDaemon: !a.StartsDaemon(), Launch: launch,
 		Note: oneLineNotes(a), CountsCoreHours: c.asked.GetObjective() == "core-hours",
-		IsBrief: progress.isBrief, Starting: progress.starting, Recorded: progress.recorded, Repeat: c.repeatAdvice(), Confirm: c.confirmer(a),
+		IsBrief: progress.isBrief, Starting: progress.starting, Recorded: progress.recorded, Confirm: c.confirmer(a),
 		Move: func(ctx context.Context, allocated *wrapper.Launcher) (*wrapper.Launcher, error) {
 			uninterrupted := *a
 			uninterrupted.Ctx = ctx

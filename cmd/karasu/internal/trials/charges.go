@@ -44,7 +44,7 @@ func SpentBy(state *karasuv1.SearchState) Spending {
 }
 
 // Spent returns what the trials that have ended have used.
-func (r *Runner) Spent() Spending { return SpentBy(r.state) }
+func (s *situation) Spent() Spending { return SpentBy(s.state) }
 
 // costLimit returns the end that is named after the flag for the search's cost.
 func (r *Runner) costLimit() End {
@@ -133,7 +133,7 @@ func (r *Runner) charge(t *trial, step *karasuv1.SearchStep) float64 {
 
 // DescribeWorstCost says what the remaining trials of a Slurm job cost if each runs to its time limit.
 func (r *Runner) DescribeWorstCost() string {
-	if r.Short == nil && r.Launch.Launcher.TimeLimitSeconds() == 0 {
+	if r.Short == nil && r.Launcher.TimeLimitSeconds() == 0 {
 		return "the job states no time limit, so only that of its partition bounds the cost of a trial"
 	}
 	unit, rates := r.Unit(), r.rates()
@@ -169,7 +169,7 @@ func (r *Runner) longestSeconds(c model.Configuration) float64 {
 	if r.Short != nil {
 		return r.Short.Seconds
 	}
-	return r.Launch.Launcher.TimeLimitOn(c)
+	return r.Launcher.TimeLimitOn(c)
 }
 
 func (r *Runner) worstCoreHours(c model.Configuration) float64 {
@@ -183,7 +183,7 @@ func (r *Runner) coresOf(c model.Configuration) float64 {
 
 // machineOf is zero for an unknown machine type.
 func (r *Runner) machineOf(c model.Configuration) (machine model.Resources) {
-	if site := r.Launch.Launcher.Site(); site.Catalog != nil {
+	if site := r.Launcher.Site(); site.Catalog != nil {
 		machine, _ = site.Catalog.ResourcesOf(site.Infrastructure, c.MachineType)
 	}
 	return machine
@@ -191,7 +191,7 @@ func (r *Runner) machineOf(c model.Configuration) (machine model.Resources) {
 
 // candidates returns the configurations that the search lists, or else the default sizes of its machine types.
 func (r *Runner) candidates() (all []model.Configuration) {
-	s, site := r.state.GetSettings(), r.Launch.Launcher.Site()
+	s, site := r.state.GetSettings(), r.Launcher.Site()
 	var sizes []int
 	for _, n := range s.GetScaleOuts() {
 		sizes = append(sizes, int(n))

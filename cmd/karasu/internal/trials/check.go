@@ -72,8 +72,8 @@ func (r *Runner) followCheck(ctx context.Context) error {
 
 // presentTrials returns a new slice of the trials that ran the present command. How an earlier version failed, or what it
 // printed, says nothing about this one.
-func (r *Runner) presentTrials() []*trial {
-	present := r.present().Fingerprint
+func (s *situation) presentTrials() []*trial {
+	present := s.present().Fingerprint
 	isEarlier := func(t *trial) bool { return t.Uncounted || t.Fingerprint != "" && t.Fingerprint != present }
-	return slices.DeleteFunc(slices.Clone(r.trials), isEarlier)
+	return slices.DeleteFunc(slices.Clone(s.trials), isEarlier)
 }

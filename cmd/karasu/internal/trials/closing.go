@@ -13,7 +13,6 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/wire"
 )
 
 // A job that is safe to repeat is not safe to abandon: a trial that is stopped or fails may have emptied the job's real
@@ -67,9 +66,9 @@ func (r *Runner) CloseOnOwnSize(ctx context.Context, result *Result, own *karasu
 
 // hasFailedOn reports whether a trial or a closing run has failed on a size, has timed out there or could not start.
 // Such a job may be broken, and a closing run that hangs would never be stopped.
-func (r *Runner) hasFailedOn(c model.Configuration) bool {
-	return slices.ContainsFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool {
-		isOutdated := t.Uncounted || t.inherited && r.neverRan(t)
+func (s *situation) hasFailedOn(c model.Configuration) bool {
+	return slices.ContainsFunc(slices.Concat(s.trials, s.closings), func(t *trial) bool {
+		isOutdated := t.Uncounted || t.inherited && s.neverRan(t)
 		kind := t.ending.Kind
 		return t.Configuration == c && !isOutdated && (kind == wrapper.Failed || kind == wrapper.Stopped || kind == wrapper.NotStarted)
 	})
@@ -100,7 +99,7 @@ func (r *Runner) closeOn(ctx context.Context, result *Result, c model.Configurat
 
 // canApply reports whether the command can be given a size, if it can be given another.
 func (r *Runner) canApply(size, other model.Configuration) bool {
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
 	return (launcher.SetsMachineType || size.MachineType == other.MachineType) && (launcher.SetsNodes || size.ScaleOut == other.ScaleOut)
 }
 
@@ -131,8 +130,7 @@ func (r *Runner) startClosing(ctx context.Context, c model.Configuration, best *
 
 // closingLaunch stops the run only at a stated limit on cost, since its purpose is to complete.
 func (r *Runner) closingLaunch(t *trial) wrapper.Launch {
-	launch := r.Launch
-	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	launch := r.launchOf(t)
 	if launch.Launcher.Stoppable || r.Limits.StopsAtCost {
 		launch.StopAfterSeconds = r.secondsLeft(t.Estimate)
 	}
@@ -214,7 +212,7 @@ func (r *Runner) finishClosing(ctx context.Context, t *trial) (err error) {
 
 // hidesCrash reports whether a closing run has succeeded with an error that no completed trial has printed.
 func (r *Runner) hidesCrash(t *trial) bool {
-	if t.ending.Kind != wrapper.Completed || r.Launch.Launcher.Trusted() {
+	if t.ending.Kind != wrapper.Completed || r.Launcher.Trusted() {
 		return false
 	}
 	for hash := range batch.FinalCrashLines(t.logs()...) {

@@ -19,7 +19,7 @@ func (r *Runner) warnOfTooFewCores(t *trial) {
 
 // exceedsCores is false for a job that names its machines or states its runtime, because that may run anywhere.
 func (r *Runner) exceedsCores(t *trial) bool {
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
 	infrastructure := r.state.GetSettings().GetWorkload().GetInfrastructure()
 	namesNoMachine := catalog.IsStandIn(infrastructure, t.Configuration.MachineType) || infrastructure == catalog.Hosts
 	mayRunHere := namesNoMachine && launcher.CountsRanks() && !launcher.HidesSlurm && t.ending.StatedSeconds == 0

@@ -14,22 +14,22 @@ import (
 
 // mayHaveRejectedRanks reports whether a quick crash is the program's own, so that the model of failures must see it. A
 // program checks its ranks first of all. The command is known to work, and no quota can have refused the size.
-func (r *Runner) mayHaveRejectedRanks(t *trial) bool {
-	hasRanks := failure.HasRanks(model.FrameworkOf(r.state.GetSettings().GetWorkload().GetFramework()))
-	hasWorked := slices.ContainsFunc(r.presentTrials(), func(other *trial) bool { return other.Outcome == model.OK })
+func (s *situation) mayHaveRejectedRanks(t *trial) bool {
+	hasRanks := failure.HasRanks(model.FrameworkOf(s.state.GetSettings().GetWorkload().GetFramework()))
+	hasWorked := slices.ContainsFunc(s.presentTrials(), func(other *trial) bool { return other.Outcome == model.OK })
 	if !hasRanks || !hasWorked || t.wasRejected() {
 		return false
 	}
-	gotItsSize := t.IsSlurmJob || r.Launch.Launcher.CountsRanks()
-	return gotItsSize || !r.isTooLarge(t.Configuration, t.Configuration)
+	gotItsSize := t.IsSlurmJob || s.Launcher.CountsRanks()
+	return gotItsSize || !s.isTooLarge(t.Configuration, t.Configuration)
 }
 
 // quickCrashes returns a study's unrecorded crashes, smallest first.
-func (r *Runner) quickCrashes() []*trial {
-	if !r.isStudy() {
+func (s *situation) quickCrashes() []*trial {
+	if !s.isStudy() {
 		return nil
 	}
-	crashes := slices.DeleteFunc(slices.Clone(r.trials), func(t *trial) bool { return !t.crashedAtOnce() })
+	crashes := slices.DeleteFunc(slices.Clone(s.trials), func(t *trial) bool { return !t.crashedAtOnce() })
 	slices.SortStableFunc(crashes, func(a, b *trial) int { return a.Configuration.ScaleOut - b.Configuration.ScaleOut })
 	return crashes
 }
@@ -41,8 +41,8 @@ func (t *trial) crashedAtOnce() bool { return t.refused && t.crashed() && !t.was
 func (t *trial) wasRejected() bool { return t.IsSlurmJob && t.ending.JobID == "" }
 
 // mayBeException reports whether a trial is the smallest crash above all sizes that have run. It rules out no other size.
-func (r *Runner) mayBeException(t *trial) bool {
-	above := slices.DeleteFunc(r.quickCrashes(), func(crash *trial) bool { return !r.isTooLarge(crash.Configuration, crash.Configuration) })
+func (s *situation) mayBeException(t *trial) bool {
+	above := slices.DeleteFunc(s.quickCrashes(), func(crash *trial) bool { return !s.isTooLarge(crash.Configuration, crash.Configuration) })
 	return len(above) > 0 && above[0] == t
 }
 

@@ -32,7 +32,7 @@ func (r *Runner) doubtsAbout(t *trial) (doubts model.Doubts) {
 	if t.GotOtherGPUs {
 		return doubts.With(model.Doubt{Reason: model.DoubtTrialGPUs})
 	}
-	ofEnding := r.Launch.Launcher.Doubt(t.ending, t.Configuration)
+	ofEnding := r.Launcher.Doubt(t.ending, t.Configuration)
 	if isComparable := t.ending.Kind == wrapper.Completed && len(doubts) == 0; isComparable {
 		ofEnding = cmp.Or(ofEnding, r.doubtAmongTrials(t))
 	}
@@ -47,14 +47,14 @@ func (r *Runner) doubtAmongTrials(t *trial) model.Doubt {
 			series = append(series, wrapper.SizedEnding{Ending: other.ending, Size: other.Configuration.ScaleOut})
 		}
 	}
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
 	if r.Short != nil && r.Short.UsesAllGPUs() {
 		launcher = launcher.WithWorkerPerGPU()
 	}
 	return cmp.Or(model.Doubt{Reason: r.doubtOfSpeed(t)}, launcher.DoubtAmong(series))
 }
 
-func (r *Runner) isStudy() bool { return r.state.GetSettings().GetMinEfficiency() > 0 }
+func (s *situation) isStudy() bool { return s.state.GetSettings().GetMinEfficiency() > 0 }
 
 // futility says why a study's trials do not show how its program scales. It is zero if they do.
 type futility struct {
@@ -63,37 +63,37 @@ type futility struct {
 	pointer string
 }
 
-func (r *Runner) futility() futility {
-	if obstacle := cmp.Or(r.varyingGPUs(), r.lackOfMemory()); obstacle.reason != "" {
+func (s *situation) futility() futility {
+	if obstacle := cmp.Or(s.varyingGPUs(), s.lackOfMemory()); obstacle.reason != "" {
 		return obstacle
 	}
-	if awaitsControl := r.suspectsCrash() && r.controlSize() != nil; awaitsControl || !r.isStudy() {
+	if awaitsControl := s.suspectsCrash() && s.controlSize() != nil; awaitsControl || !s.isStudy() {
 		return futility{}
 	}
-	if pattern := cmp.Or(futility{reason: r.timeLimitPattern()}, r.failurePattern(), r.endlessFailures()); pattern.reason != "" {
+	if pattern := cmp.Or(futility{reason: s.timeLimitPattern()}, s.failurePattern(), s.endlessFailures()); pattern.reason != "" {
 		return pattern
 	}
 	isFinal := func(d *karasuv1.Doubt) bool {
 		kind := doubt.Kind(d.GetKind())
 		isAboutFailures := kind.IsAboutFailures() // a larger size may complete, so their pattern decides
-		mayStillPass := d.GetProvisional() && (r.Spent().Trials < maxFutileTrials || d.GetKind() == "jump")
-		awaitsRepeat := d.GetKind() == "superlinear" && r.state.GetNext().GetRepeat() // the first trial may have been slow
+		mayStillPass := d.GetProvisional() && (s.Spent().Trials < maxFutileTrials || d.GetKind() == "jump")
+		awaitsRepeat := d.GetKind() == "superlinear" && s.state.GetNext().GetRepeat() // the first trial may have been slow
 		reason := model.DoubtReason(d.GetReason())
 		isRough := reason == model.DoubtDrift || reason == model.DoubtUnseenWorkers // the curve is still worth its few minutes
-		awaitsWitness := kind == doubt.Flat && r.state.GetNext().GetChecksWork()
+		awaitsWitness := kind == doubt.Flat && s.state.GetNext().GetChecksWork()
 		sparesStudy := d.GetConcernsOnlyPeers() || kind.ConcernsOnlyCost() || d.GetScalesUpToFastSize()
 		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !awaitsWitness && !isRough && !sparesStudy
 	}
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
-	if r.Spent().Trials > 0 && !r.Launch.Launcher.HidesSlurm && slices.ContainsFunc(r.state.GetDoubts(), isFinal) {
-		return futility{"the trials may not show how the program scales" + r.unitHint() + r.flatHint(), seeOutput(r.trials...)}
+	if s.Spent().Trials > 0 && !s.Launcher.HidesSlurm && slices.ContainsFunc(s.state.GetDoubts(), isFinal) {
+		return futility{"the trials may not show how the program scales" + s.unitHint() + s.flatHint(), seeOutput(s.trials...)}
 	}
 	return futility{}
 }
 
 // unitHint is for a script with one task or one node, whose options do not show whether its program could use several.
-func (r *Runner) unitHint() string {
-	launcher := r.Launch.Launcher
+func (s *situation) unitHint() string {
+	launcher := s.Launcher
 	script, _ := launcher.BatchScript() // any other command states no GPUs
 	switch unit, _ := launcher.Unit(); {
 	case unit == "node" && script.Nodes == 1 && script.GPUs > 1:
@@ -108,34 +108,34 @@ func (r *Runner) unitHint() string {
 }
 
 // flatHint is for a batch script that takes equally long on every size, as it would with idle GPUs, with -maxh or with steps that grow.
-func (r *Runner) flatHint() string {
-	isFlat := slices.ContainsFunc(r.state.GetDoubts(), func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" })
-	script, _ := r.Launch.Launcher.BatchScript() // any other command states no GPUs
+func (s *situation) flatHint() string {
+	isFlat := slices.ContainsFunc(s.state.GetDoubts(), func(d *karasuv1.Doubt) bool { return d.GetKind() == "flat" })
+	script, _ := s.Launcher.BatchScript() // any other command states no GPUs
 	// A job without --framework is taken for MPI.
-	mayBeTraining := script.GPUs > 0 || model.FrameworkOf(r.state.GetSettings().GetWorkload().GetFramework()).Training
+	mayBeTraining := script.GPUs > 0 || model.FrameworkOf(s.state.GetSettings().GetWorkload().GetFramework()).Training
 	idle := ""
 	if script.GPUs > 0 {
 		idle = "; the added GPUs may be idle, so check nvidia-smi during a run"
 	}
 	switch {
-	case !isFlat, !r.canBeShort():
+	case !isFlat, !s.canBeShort():
 		return ""
-	case r.Short == nil:
+	case s.Short == nil:
 		return idle + "; if it stops after a fixed time, add --trial-time"
-	case !mayBeTraining, r.Short.SeemsFixed, r.Short.HasGrowingSteps():
+	case !mayBeTraining, s.Short.SeemsFixed, s.Short.HasGrowingSteps():
 		return idle
 	}
 	return idle + "; only if a step does more work on a larger size, as with a batch per GPU, add --step-grows, which needs no new trial"
 }
 
 // timeLimitPattern describes a job that has never completed, and has reached its time limit on its own size. Otherwise it returns "".
-func (r *Runner) timeLimitPattern() string {
-	t := r.review.GetTimedOut()
+func (s *situation) timeLimitPattern() string {
+	t := s.review.GetTimedOut()
 	if t == nil {
 		return ""
 	}
 	limit := "a time limit after " + report.Seconds(t.GetWallSeconds())
-	if stated := r.Launch.Launcher.TimeLimitSeconds(); stated > 0 && stated <= t.GetWallSeconds() {
+	if stated := s.Launcher.TimeLimitSeconds(); stated > 0 && stated <= t.GetWallSeconds() {
 		limit = "its time limit of " + report.Seconds(stated)
 	}
 	return fmt.Sprintf("the job reached %s on %s and has never completed, so its runtime cannot be measured; with sbatch, --trial-time measures its speed instead",
@@ -143,23 +143,23 @@ func (r *Runner) timeLimitPattern() string {
 }
 
 // failurePattern describes a job that fails on all sizes, or on all but one, for no reason that its scheduler knows.
-func (r *Runner) failurePattern() futility {
+func (s *situation) failurePattern() futility {
 	completed := map[model.Configuration]bool{}
-	for _, step := range r.state.GetSteps() {
+	for _, step := range s.state.GetSteps() {
 		if run := step.GetRun(); run.GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
 			completed[configuration(run.GetConfiguration())] = true
 		}
 	}
-	failed := slices.DeleteFunc(r.presentTrials(), func(t *trial) bool { return !t.crashed() })
+	failed := slices.DeleteFunc(s.presentTrials(), func(t *trial) bool { return !t.crashed() })
 	if len(completed) > 1 || len(failed) == 0 {
 		return futility{}
 	}
 	largest := slices.MaxFunc(failed, func(a, b *trial) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
 	maxTrials := maxFutileTrials
-	if suspectsCause := len(r.state.GetNext().GetFailureNotes()) > 0; suspectsCause && len(completed) == 1 {
+	if suspectsCause := len(s.state.GetNext().GetFailureNotes()) > 0; suspectsCause && len(completed) == 1 {
 		maxTrials = maxFailedTrials
 	}
-	if len(completed)+len(failed) < maxTrials && !r.review.GetConcluded() {
+	if len(completed)+len(failed) < maxTrials && !s.review.GetConcluded() {
 		return futility{}
 	}
 	detail := fmt.Sprintf("on %s, %s", largest.Configuration, largest.ending.Note)
@@ -168,23 +168,23 @@ func (r *Runner) failurePattern() futility {
 			return futility{fmt.Sprintf("the job ran only on %s, as it would with %s; %s", only, fixedSize, detail), seeOutput(largest)}
 		}
 		causes := fixedSize + ", or if it needs that much memory"
-		if r.Limits.Parallel > 1 {
+		if s.Limits.Parallel > 1 {
 			causes = "parallel trials that share files, with " + causes
 		}
-		if next := r.state.GetNext(); next.GetStop() || next.GetExhausted() {
+		if next := s.state.GetNext(); next.GetStop() || next.GetExhausted() {
 			return futility{fmt.Sprintf("the job ran only on %s, as it would with %s; %s", only, causes, detail), seeOutput(largest)}
 		}
 		return futility{}
 	}
-	if mayNeedMore := largest.Configuration.ScaleOut < r.Launch.Launcher.Own.ScaleOut || !r.Launch.Launcher.Slurm; mayNeedMore {
+	if mayNeedMore := largest.Configuration.ScaleOut < s.Launcher.Own.ScaleOut || !s.Launcher.Slurm; mayNeedMore {
 		return futility{}
 	}
 	return futility{fmt.Sprintf("the job failed on every size, as it would with an error in its script, or with %s; %s", fixedSize, detail), seeOutput(largest)}
 }
 
 // endlessFailures describes a job that has failed too often to go on, although a larger size might work.
-func (r *Runner) endlessFailures() futility {
-	failed := r.failuresWithoutSuccess()
+func (s *situation) endlessFailures() futility {
+	failed := s.failuresWithoutSuccess()
 	if len(failed) < maxFailedTrials {
 		return futility{}
 	}

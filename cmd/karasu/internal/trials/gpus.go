@@ -8,7 +8,7 @@ import (
 
 // adoptGPUs makes a trial count for the model of GPU that Slurm gave it, if that is not the one of its size.
 func (r *Runner) adoptGPUs(ctx context.Context, t *trial) error {
-	got := r.Launch.Launcher.OnOtherGPUs(t.ending, t.Configuration)
+	got := r.Launcher.OnOtherGPUs(t.ending, t.Configuration)
 	if got == "" {
 		return nil
 	}
@@ -21,9 +21,9 @@ func (r *Runner) adoptGPUs(ctx context.Context, t *trial) error {
 }
 
 // varyingGPUs describes a search whose trials get different models of GPU, so that their sizes cannot be compared.
-func (r *Runner) varyingGPUs() futility {
-	choices := r.Launch.Launcher.GPUNodes()
-	for _, t := range r.presentTrials() {
+func (s *situation) varyingGPUs() futility {
+	choices := s.Launcher.GPUNodes()
+	for _, t := range s.presentTrials() {
 		if t.GotOtherGPUs && len(choices) > 0 {
 			return futility{reason: fmt.Sprintf("Slurm gives the job different models of GPU; name one, as in --gres=gpu:MODEL:1, or compare them with --restart --machine-types %s",
 				strings.Join(choices, ","))}

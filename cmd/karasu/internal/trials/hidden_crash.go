@@ -62,7 +62,7 @@ func (r *Runner) readErrors(t *trial) {
 	for _, hash := range found.Final {
 		r.Note("warning: %s: the job succeeded, but printed: %s", t.Configuration, final[hash])
 	}
-	if r.Launch.Launcher.Trusted() {
+	if r.Launcher.Trusted() {
 		found.Final = nil
 	}
 	t.Errors = found
@@ -70,21 +70,21 @@ func (r *Runner) readErrors(t *trial) {
 }
 
 // inspected returns the trials whose errors are known.
-func (r *Runner) inspected() []*trial {
-	return slices.DeleteFunc(r.presentTrials(), func(t *trial) bool { return t.Errors == nil })
+func (s *situation) inspected() []*trial {
+	return slices.DeleteFunc(s.presentTrials(), func(t *trial) bool { return t.Errors == nil })
 }
 
-func (r *Runner) isPrintedByAll(hash string) bool {
-	return !slices.ContainsFunc(r.inspected(), func(t *trial) bool { return !slices.Contains(t.Errors.All, hash) })
+func (s *situation) isPrintedByAll(hash string) bool {
+	return !slices.ContainsFunc(s.inspected(), func(t *trial) bool { return !slices.Contains(t.Errors.All, hash) })
 }
 
-func (r *Runner) judgeErrors(t *trial) crashStatus {
+func (s *situation) judgeErrors(t *trial) crashStatus {
 	for _, hash := range t.Errors.Final {
-		if !r.isPrintedByAll(hash) {
-			return r.judgeByOwnSize(t)
+		if !s.isPrintedByAll(hash) {
+			return s.judgeByOwnSize(t)
 		}
 	}
-	if len(t.Errors.Final) > 0 && !r.hasControls() {
+	if len(t.Errors.Final) > 0 && !s.hasControls() {
 		return suspectedCrash
 	}
 	return noCrash
@@ -92,15 +92,15 @@ func (r *Runner) judgeErrors(t *trial) crashStatus {
 
 // judgeByOwnSize judges a trial with an error that some sizes do not print. A late crash lies on the curve too, so that
 // is not enough. The error is harmless if the script's own size, on which the job is known to work, also prints it.
-func (r *Runner) judgeByOwnSize(t *trial) crashStatus {
-	if t.crashStatus() == hiddenCrash || !r.liesOnCurve(t) {
+func (s *situation) judgeByOwnSize(t *trial) crashStatus {
+	if t.crashStatus() == hiddenCrash || !s.liesOnCurve(t) {
 		return hiddenCrash
 	}
-	control := r.trialOnOwnSize()
-	if control == nil && r.isUntried(r.Launch.Launcher.Own) && r.nearestToOwn(r.isUntried) == r.Launch.Launcher.Own {
+	control := s.trialOnOwnSize()
+	if control == nil && s.isUntried(s.Launcher.Own) && s.nearestToOwn(s.isUntried) == s.Launcher.Own {
 		return suspectedCrash
 	}
-	if control == nil || !r.liesOnCurve(control) {
+	if control == nil || !s.liesOnCurve(control) {
 		return hiddenCrash
 	}
 	if slices.ContainsFunc(t.Errors.Final, func(hash string) bool { return !slices.Contains(control.Errors.All, hash) }) {
@@ -110,9 +110,9 @@ func (r *Runner) judgeByOwnSize(t *trial) crashStatus {
 }
 
 // trialOnOwnSize returns nil unless one has been inspected there, and has not crashed.
-func (r *Runner) trialOnOwnSize() *trial {
-	for _, t := range slices.Backward(r.inspected()) {
-		if t.Configuration == r.Launch.Launcher.Own && t.crashStatus() != hiddenCrash {
+func (s *situation) trialOnOwnSize() *trial {
+	for _, t := range slices.Backward(s.inspected()) {
+		if t.Configuration == s.Launcher.Own && t.crashStatus() != hiddenCrash {
 			return t
 		}
 	}
@@ -120,12 +120,12 @@ func (r *Runner) trialOnOwnSize() *trial {
 }
 
 // liesOnCurve reports whether a whole trial is no faster than its smaller neighbours allow. One of them must lack its errors.
-func (r *Runner) liesOnCurve(t *trial) (hasCleanNeighbour bool) {
+func (s *situation) liesOnCurve(t *trial) (hasCleanNeighbour bool) {
 	const maxEfficiency = 1.15
 	work := func(of *trial) float64 {
 		return float64(of.Configuration.ScaleOut) * cmp.Or(of.ending.StatedSeconds, of.ending.WallSeconds)
 	}
-	for _, other := range r.inspected() {
+	for _, other := range s.inspected() {
 		isSmaller := other.Configuration.MachineType == t.Configuration.MachineType && other.Configuration.ScaleOut < t.Configuration.ScaleOut
 		if !isSmaller || other.crashStatus() == hiddenCrash {
 			continue
@@ -139,28 +139,28 @@ func (r *Runner) liesOnCurve(t *trial) (hasCleanNeighbour bool) {
 }
 
 // hasControls reports whether two sizes have been inspected, including the one on which the job is most likely to work.
-func (r *Runner) hasControls() bool {
+func (s *situation) hasControls() bool {
 	sizes := map[model.Configuration]bool{}
-	for _, t := range r.inspected() {
+	for _, t := range s.inspected() {
 		sizes[t.Configuration] = true
 	}
-	likeliest := r.nearestToOwn(func(c model.Configuration) bool { return sizes[c] || r.isUntried(c) })
+	likeliest := s.nearestToOwn(func(c model.Configuration) bool { return sizes[c] || s.isUntried(c) })
 	return len(sizes) > 1 && sizes[likeliest]
 }
 
-func (r *Runner) suspectsCrash() bool {
-	return slices.ContainsFunc(r.presentTrials(), func(t *trial) bool { return t.crashStatus() == suspectedCrash })
+func (s *situation) suspectsCrash() bool {
+	return slices.ContainsFunc(s.presentTrials(), func(t *trial) bool { return t.crashStatus() == suspectedCrash })
 }
 
 // harmlessLines returns the hashes of the errors that every size has printed, or that the script's own size has survived.
-func (r *Runner) harmlessLines() []string {
-	if !r.hasControls() {
+func (s *situation) harmlessLines() []string {
+	if !s.hasControls() {
 		return nil
 	}
-	if control := r.trialOnOwnSize(); control != nil {
+	if control := s.trialOnOwnSize(); control != nil {
 		return control.Errors.All
 	}
-	return slices.DeleteFunc(slices.Clone(r.inspected()[0].Errors.All), func(hash string) bool { return !r.isPrintedByAll(hash) })
+	return slices.DeleteFunc(slices.Clone(s.inspected()[0].Errors.All), func(hash string) bool { return !s.isPrintedByAll(hash) })
 }
 
 func (r *Runner) setCrashStatus(t *trial, status crashStatus) {

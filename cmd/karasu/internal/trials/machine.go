@@ -7,7 +7,7 @@ func (r *Runner) adoptMachine(ctx context.Context, first *trial) error {
 	if len(r.state.GetSteps()) > 0 {
 		return nil
 	}
-	launcher, err := r.Launch.Launcher.AsAllocated(first.ending, first.Configuration.ScaleOut)
+	launcher, err := r.Launcher.AsAllocated(first.ending, first.Configuration.ScaleOut)
 	if err != nil || launcher == nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (r *Runner) adoptMachine(ctx context.Context, first *trial) error {
 	if launcher, err = r.Move(ctx, launcher); err != nil {
 		return err
 	}
-	r.Launch.Launcher = launcher
+	r.Launcher = launcher
 	for _, t := range r.trials { // a search that has been replaced has lost them
 		if t.Configuration.ScaleOut == 0 { // an earlier command crashed before it got a size
 			continue

@@ -20,9 +20,9 @@ type Measured struct {
 	Input string
 }
 
-func (r *Runner) present() Measured {
-	w := r.state.GetSettings().GetWorkload()
-	return Measured{r.command, r.Launch.Launcher.Fingerprint(), fmt.Sprintf("%q %g", w.GetDataset(), w.GetInputBytes())}
+func (s *situation) present() Measured {
+	w := s.state.GetSettings().GetWorkload()
+	return Measured{s.command, s.fingerprint, fmt.Sprintf("%q %g", w.GetDataset(), w.GetInputBytes())}
 }
 
 // readMeasured finds what the search's runs have measured, if any of them is a trial.

@@ -17,11 +17,11 @@ const recentRuns = 100
 
 // lastWriters returns the runs that may have written the job's output last. Of those that ended while no command
 // was watching, any may have. There are none if each trial has its own output.
-func (r *Runner) lastWriters() []*trial {
-	if hasOwnOutput := r.Short != nil || r.Launch.Launcher.NamesTrial(); hasOwnOutput {
+func (s *situation) lastWriters() []*trial {
+	if hasOwnOutput := s.Short != nil || s.Launcher.NamesTrial(); hasOwnOutput {
 		return nil
 	}
-	ran := slices.DeleteFunc(slices.Concat(r.trials, r.closings), func(t *trial) bool { return t.SeenEnded.IsZero() || r.neverRan(t) })
+	ran := slices.DeleteFunc(slices.Concat(s.trials, s.closings), func(t *trial) bool { return t.SeenEnded.IsZero() || s.neverRan(t) })
 	if len(ran) == 0 {
 		return nil
 	}
@@ -70,9 +70,9 @@ func (t *trial) endTime() time.Time {
 }
 
 // neverRan reports whether a trial cannot have touched the job's files.
-func (r *Runner) neverRan(t *trial) bool {
+func (s *situation) neverRan(t *trial) bool {
 	tookNoTime := t.ending.WallSeconds+t.ending.HeldSeconds() == 0
-	return r.lackedMachines(t) || t.ending.Kind == wrapper.NeverLaunched || t.ending.Kind == wrapper.NotStarted && tookNoTime
+	return s.lackedMachines(t) || t.ending.Kind == wrapper.NeverLaunched || t.ending.Kind == wrapper.NotStarted && tookNoTime
 }
 
 func (t *trial) hasCompleted() bool {

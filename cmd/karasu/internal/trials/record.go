@@ -32,7 +32,7 @@ func (r *Runner) record(ctx context.Context, t *trial, logs []*karasuv1.Executio
 	state := r.state
 	step := state.GetSteps()[index]
 	run, ranOn := step.GetRun(), configuration(step.GetRun().GetConfiguration())
-	r.refusals, r.disruptions, r.approaches = 0, 0, 0
+	r.noteRun()
 	t.adoptRun(run)
 	t.Cost = r.charge(t, step)
 	if t.Outcome == model.OK {

@@ -12,26 +12,26 @@ import (
 // sizes just below it would probably be rejected too, so a search puts off the upper half of that gap.
 
 // isNearRejection reports whether a size is put off. A study needs no such rule, as it climbs from small sizes.
-func (r *Runner) isNearRejection(c model.Configuration) bool {
-	ran, rejected := r.gapOn(c.MachineType)
-	if r.isStudy() || ran == 0 || c.ScaleOut >= rejected {
+func (s *situation) isNearRejection(c model.Configuration) bool {
+	ran, rejected := s.gapOn(c.MachineType)
+	if s.isStudy() || ran == 0 || c.ScaleOut >= rejected {
 		return false
 	}
 	open := float64(ran)
-	for range r.approaches + 1 {
+	for range s.approaches + 1 {
 		open = math.Ceil(math.Sqrt(open * float64(rejected)))
 	}
 	return float64(c.ScaleOut) > open
 }
 
 // gapOn returns the largest size of a machine type that has run, and the next above it that did not start. Either may be 0.
-func (r *Runner) gapOn(machineType string) (ran, rejected int) {
-	for _, step := range r.state.GetSteps() {
+func (s *situation) gapOn(machineType string) (ran, rejected int) {
+	for _, step := range s.state.GetSteps() {
 		if c := configuration(step.GetRun().GetConfiguration()); c.MachineType == machineType {
 			ran = max(ran, c.ScaleOut)
 		}
 	}
-	for _, t := range r.trials {
+	for _, t := range s.trials {
 		c := t.Configuration
 		showsLimit := t.refused && !t.crowded && t.ending.Kind != speedless
 		isAboveRuns := c.MachineType == machineType && c.ScaleOut > ran
@@ -45,28 +45,28 @@ func (r *Runner) gapOn(machineType string) (ran, rejected int) {
 
 // approachRejections opens the lower half of the sizes that are put off, and reports whether there were any.
 // Each call narrows every gap, so it soon returns false.
-func (r *Runner) approachRejections() bool {
-	isPutOff := func(c *karasuv1.Configuration) bool { return r.isNearRejection(configuration(c)) }
-	if !slices.ContainsFunc(r.review.GetListed(), isPutOff) {
+func (s *situation) approachRejections() bool {
+	isPutOff := func(c *karasuv1.Configuration) bool { return s.isNearRejection(configuration(c)) }
+	if !slices.ContainsFunc(s.review.GetListed(), isPutOff) {
 		return false
 	}
-	r.approaches++
+	s.approaches++
 	return true
 }
 
 // doubtsCommand reports whether a trial that does not start may be the fault of the command, and not of its size.
-func (r *Runner) doubtsCommand() bool {
-	presumesQuota := r.cannotProveCommand && r.isExplainedByQuota()
-	return !r.commandHasWorked() && !presumesQuota
+func (s *situation) doubtsCommand() bool {
+	presumesQuota := s.cannotProveCommand && s.isExplainedByQuota()
+	return !s.commandHasWorked() && !presumesQuota
 }
 
 // isExplainedByQuota reports whether earlier runs give the search a result, and Slurm has only rejected sizes above
 // the script's own.
-func (r *Runner) isExplainedByQuota() bool {
-	own := r.Launch.Launcher.Own.ScaleOut
+func (s *situation) isExplainedByQuota() bool {
+	own := s.Launcher.Own.ScaleOut
 	hasOtherCause := func(t *trial) bool {
 		isAboveQuota := t.wasRejected() && t.Configuration.ScaleOut > own
 		return t.refused && !isAboveQuota
 	}
-	return own > 0 && fastestSeconds(r.state) > 0 && !slices.ContainsFunc(r.trials, hasOtherCause)
+	return own > 0 && fastestSeconds(s.state) > 0 && !slices.ContainsFunc(s.trials, hasOtherCause)
 }

@@ -22,7 +22,7 @@ func (r *Runner) Bill(ctx context.Context) wrapper.Bill {
 	if Priced(r.state) {
 		return wrapper.Bill{}
 	}
-	return r.Launch.Launcher.Bill(ctx, r.candidates())
+	return r.Launcher.Bill(ctx, r.candidates())
 }
 
 // addBill adds the job's rates to some terms.
@@ -103,13 +103,13 @@ func (r *Runner) endings() (all []wrapper.SizedEnding) {
 
 // lackOfMemory describes a job that has never completed, and has run out of memory that no other size would add to.
 // More threads than its script has may need more memory, so such a trial shows nothing.
-func (r *Runner) lackOfMemory() futility {
-	launcher := r.Launch.Launcher
+func (s *situation) lackOfMemory() futility {
+	launcher := s.Launcher
 	if !launcher.HasFixedMemory() {
 		return futility{}
 	}
-	for _, t := range r.failuresWithoutSuccess() {
-		isPresentScript := t.Fingerprint == launcher.Fingerprint()
+	for _, t := range s.failuresWithoutSuccess() {
+		isPresentScript := t.Fingerprint == s.fingerprint
 		lackedScriptsMemory := t.ending.LackedMemory && !t.ending.HadLessMemory
 		if lackedScriptsMemory && isPresentScript && t.Configuration.ScaleOut <= max(launcher.Own.ScaleOut, 1) {
 			return futility{"the job ran out of memory, and no other size would get more; raise its --mem", seeOutput(t)}

@@ -56,6 +56,8 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		if err := r.close(ctx, t); err != nil {
 			return err
 		}
+		r.interrupted() // a signal that is waiting may have ended the trial
+		defer r.showRemarks()
 		return r.excuse(t, kind, why+seeOutput(t))
 	}
 }
@@ -100,33 +102,33 @@ func (r *Runner) readTermination(t *trial) {
 const tooFast wrapper.EndingKind = "too fast"
 
 // judge corrects how a trial's command ended with what is known of the job, and gives a reason.
-func (r *Runner) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (_ wrapper.EndingKind, why string) {
+func (s *situation) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (_ wrapper.EndingKind, why string) {
 	end := t.ending
-	trusted := r.Launch.Launcher.Waits || end.StatedSeconds > 0 || end.Confirmed
+	trusted := s.Launcher.Waits || end.StatedSeconds > 0 || end.Confirmed
 	if end.JobID != "" && !end.Confirmed { // its script may have failed before the program started
-		trusted = r.Launch.Launcher.Trusted() || end.StatedSeconds > 0 || end.FailedStep
+		trusted = s.Launcher.Trusted() || end.StatedSeconds > 0 || end.FailedStep
 	}
-	target := r.state.GetSettings().GetTargetSeconds()
-	shortest := model.ShortestJobSeconds(fastestSeconds(r.state), target)
+	target := s.state.GetSettings().GetTargetSeconds()
+	shortest := model.ShortestJobSeconds(fastestSeconds(s.state), target)
 	failed, completed := end.Kind == wrapper.Failed, end.Kind == wrapper.Completed
 	switch {
 	case failed && logExpected && !wrapper.RanJob(logs):
 		return wrapper.NotStarted, end.Note + " before Spark ran a job"
-	case failed && !trusted && wrapper.FailedAtOnce(end.WallSeconds, shortest) && !r.mayHaveRejectedRanks(t):
+	case failed && !trusted && wrapper.FailedAtOnce(end.WallSeconds, shortest) && !s.mayHaveRejectedRanks(t):
 		return wrapper.NotStarted, fmt.Sprintf("%s after only %s; with --no-detached, such a failure counts as the job's", end.Note, report.Seconds(end.WallSeconds))
 	case completed && end.LeftRunning:
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
 	case completed && timingOf(t, logs).Partial():
 		return wrapper.Disrupted, end.WhyPartial()
-	case completed && !trusted && end.WallSeconds < model.ShortestJobSeconds(idealSeconds(r.state, t.Configuration), target):
+	case completed && !trusted && end.WallSeconds < model.ShortestJobSeconds(idealSeconds(s.state, t.Configuration), target):
 		return tooFast, ""
 	}
 	return end.Kind, end.Note
 }
 
 // confirms reports whether the user has stated that the command of a held trial waits for its job.
-func (r *Runner) confirms(t *trial) bool {
-	return r.Launch.Launcher.Waits && wrapper.SameCommand(t.Command, r.command)
+func (s *situation) confirms(t *trial) bool {
+	return s.Launcher.Waits && wrapper.SameCommand(t.Command, s.command)
 }
 
 // askWhetherFinished asks at most once whether a job is as fast as its command. It does not ask about a command that
@@ -173,8 +175,8 @@ func (r *Runner) hold(ctx context.Context, t *trial) error {
 }
 
 // hasWaitedBefore reports whether a trial's command has completed another trial, and so does more than submit a job.
-func (r *Runner) hasWaitedBefore(t *trial) bool {
-	return slices.ContainsFunc(r.presentTrials(), func(earlier *trial) bool { return earlier != t && earlier.Outcome == model.OK })
+func (s *situation) hasWaitedBefore(t *trial) bool {
+	return slices.ContainsFunc(s.presentTrials(), func(earlier *trial) bool { return earlier != t && earlier.Outcome == model.OK })
 }
 
 // close marks a trial as settled, which releases its claim.
@@ -188,49 +190,49 @@ func (r *Runner) close(ctx context.Context, t *trial) error {
 
 // excuse reports a trial that says nothing about its configuration. It returns an error if further
 // trials would probably end in the same way.
-func (r *Runner) excuse(t *trial, kind wrapper.EndingKind, why string) error {
+func (s *situation) excuse(t *trial, kind wrapper.EndingKind, why string) error {
 	c := t.Configuration
 	switch kind {
 	case wrapper.Unavailable:
-		if r.lackedMachines(t) {
-			r.skipType(c.MachineType)
+		if s.lackedMachines(t) {
+			s.skipType(c.MachineType)
 			return nil
 		}
-		r.Excluded = append(r.Excluded, c.MachineType)
-		r.Note("the command reports that %s is unavailable, so it is excluded", c.MachineType)
+		s.Excluded = append(s.Excluded, c.MachineType)
+		s.remark("the command reports that %s is unavailable, so it is excluded", c.MachineType)
 		return nil
 	case wrapper.NotStarted:
-		return r.refuse(t, why)
+		return s.refuse(t, why)
 	case speedless:
-		return r.skipSpeedless(t, why)
+		return s.skipSpeedless(t, why)
 	case wrapper.Disrupted:
-		r.Note("the trial on %s does not count, because %s", c, why)
-		r.disruptions++
-		if r.disruptions >= maxDisruptions {
+		s.remark("the trial on %s does not count, because %s", c, why)
+		s.disruptions++
+		if s.disruptions >= maxDisruptions {
 			return t.giveUp(karasuv1.TrialsFailureKind_TRIALS_FAILURE_KIND_DISRUPTED,
-				fmt.Errorf("%d trials in a row were preempted, requeued, lost a node or could not be timed; %s to resume the search", r.disruptions, r.Repeat))
+				fmt.Errorf("%d trials in a row were preempted, requeued, lost a node or could not be timed; %s to resume the search", s.disruptions, s.Repeat))
 		}
 		return nil
 	case wrapper.Lost:
-		r.Note("the trial on %s was killed and has no result; if its job is still running, cancel it", c)
-		return r.haltUnlessInherited(t, "its supervisor was killed")
+		s.remark("the trial on %s was killed and has no result; if its job is still running, cancel it", c)
+		return s.haltUnlessInherited(t, "its supervisor was killed")
 	case wrapper.Interrupted:
-		r.Note("the trial on %s was interrupted and does not count", c)
-		if !r.Launch.Launcher.Stoppable && !t.IsSlurmJob {
-			r.Note("its command has ended; if that had submitted the job to a cluster, cancel the job there")
+		s.remark("the trial on %s was interrupted and does not count", c)
+		if !s.Launcher.Stoppable && !t.IsSlurmJob {
+			s.remark("its command has ended; if that had submitted the job to a cluster, cancel the job there")
 		}
-		return r.haltUnlessInherited(t, cmp.Or(why, "it was interrupted"))
+		return s.haltUnlessInherited(t, cmp.Or(why, "it was interrupted"))
 	}
 	return fmt.Errorf("the trial on %s has no result, and nothing was recorded: %s", c, why)
 }
 
 // haltUnlessInherited ends the search if somebody else has just ended one of its trials. Starting
 // it again would work against them.
-func (r *Runner) haltUnlessInherited(t *trial, why string) error {
-	if t.inherited || r.interrupted() {
+func (s *situation) haltUnlessInherited(t *trial, why string) error {
+	if t.inherited || s.signal != nil {
 		return nil
 	}
-	remedy := r.Repeat + " to resume the search"
+	remedy := s.Repeat + " to resume the search"
 	if t.Terminated {
 		remedy += "; if that size ends in this way again, it counts as stopped by a time limit"
 	}
@@ -239,60 +241,60 @@ func (r *Runner) haltUnlessInherited(t *trial, why string) error {
 
 // refuse skips a configuration on which the job did not start. If it has not run on any yet, the command
 // may be wrong, so only a few much smaller sizes are tried.
-func (r *Runner) refuse(t *trial, why string) error {
+func (s *situation) refuse(t *trial, why string) error {
 	if t.inherited { // the command may have been corrected since
 		return nil
 	}
-	t.refused, r.approaches = true, 0
-	if t.wasRejected() && len(r.running) > 0 {
+	t.refused, s.approaches = true, 0
+	if t.wasRejected() && len(s.running) > 0 {
 		t.crowded = true
-		r.Note("Slurm rejected the job on %s; it is submitted again once the other trials have ended", t.Configuration)
+		s.remark("Slurm rejected the job on %s; it is submitted again once the other trials have ended", t.Configuration)
 		return nil
 	}
 	// A shortage of one machine type says nothing about the command, however many types have one.
-	if isExplained := t.ending.Confirmed || r.lackedMachines(t) && r.hasOtherType(t); !isExplained {
-		r.refusals++
+	if isExplained := t.ending.Confirmed || s.lackedMachines(t) && s.hasOtherType(t); !isExplained {
+		s.refusals++
 	}
 	if t.ending.Kind == wrapper.Failed {
-		why += r.hintAtExitCode()
+		why += s.hintAtExitCode()
 	}
 	problem := fmt.Sprintf("the job did not start on %s (%s), which does not count against that size", t.Configuration, why)
-	if !r.doubtsCommand() {
-		r.Note("%s; skipping it", problem)
+	if !s.doubtsCommand() {
+		s.remark("%s; skipping it", problem)
 		return nil
 	}
 	remedy := "correct the command, or limit the search with --nodes if the cluster is smaller"
-	if r.Launch.Launcher.SetsMachineType && !r.Launch.Launcher.Slurm {
+	if s.Launcher.SetsMachineType && !s.Launcher.Slurm {
 		remedy += ", or pass --exclude " + t.Configuration.MachineType + " if that machine type is unavailable"
 	}
 	if t.ending.MissedStart {
-		remedy = "allow a later --deadline, or " + r.Repeat + " when the cluster is less busy"
+		remedy = "allow a later --deadline, or " + s.Repeat + " when the cluster is less busy"
 	}
-	if r.Short != nil && t.wasRejected() {
+	if s.Short != nil && t.wasRejected() {
 		remedy += "; if the time limit is too long for the partition, lower --trial-time, to which Karasu adds a minute"
 	}
-	if own := r.Launch.Launcher.Own; r.mayBeTooSmall(t) {
+	if own := s.Launcher.Own; s.mayBeTooSmall(t) {
 		remedy = fmt.Sprintf("if the script works on its own size, %d, it may have %s; if it only needs more memory, list larger sizes with --nodes", own.ScaleOut, fixedSize)
 	}
 	failure := t.giveUp(karasuv1.TrialsFailureKind_TRIALS_FAILURE_KIND_NOT_STARTED, fmt.Errorf("%s; %s", problem, remedy))
-	r.neverStarted = cmp.Or(r.neverStarted, failure)
-	if r.isStudy() && t.crashed() {
+	s.neverStarted = cmp.Or(s.neverStarted, failure)
+	if s.isStudy() && t.crashed() {
 		// A program with a master and workers needs two tasks, so one more size is worth a try.
-		mayNeedMore := r.mayBeTooSmall(t) || !t.IsSlurmJob
-		if isFirstSize := r.refusals == 1 && mayNeedMore; isFirstSize || len(r.running) > 0 {
-			r.Note("%s; skipping it", problem)
+		mayNeedMore := s.mayBeTooSmall(t) || !t.IsSlurmJob
+		if isFirstSize := s.refusals == 1 && mayNeedMore; isFirstSize || len(s.running) > 0 {
+			s.remark("%s; skipping it", problem)
 			return nil
 		}
-		r.neverStarted = failure // any earlier one has been reported
+		s.neverStarted = failure // any earlier one has been reported
 		return failure
 	}
-	if mayBeTooLarge := r.Launch.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && r.refusals < maxRefusals {
-		r.Note("the job did not start on %s (%s); trying at most half that size, in case the cluster is smaller", t.Configuration, why)
+	if mayBeTooLarge := s.Launcher.SetsNodes && t.Configuration.ScaleOut > 1; mayBeTooLarge && s.refusals < maxRefusals {
+		s.remark("the job did not start on %s (%s); trying at most half that size, in case the cluster is smaller", t.Configuration, why)
 		return nil
 	}
-	if r.hasOtherType(t) && r.refusals < maxRefusals {
-		r.Note("the job did not start on %s (%s); trying another machine type", t.Configuration, why)
+	if s.hasOtherType(t) && s.refusals < maxRefusals {
+		s.remark("the job did not start on %s (%s); trying another machine type", t.Configuration, why)
 		return nil
 	}
-	return r.neverStarted
+	return s.neverStarted
 }

@@ -22,8 +22,8 @@ const speedless wrapper.EndingKind = "no speed"
 const uncounted = -1
 
 // canBeShort reports whether the search's command could have short trials.
-func (r *Runner) canBeShort() bool {
-	_, err := r.Launch.Launcher.BatchScript()
+func (s *situation) canBeShort() bool {
+	_, err := s.Launcher.BatchScript()
 	return err == nil
 }
 
@@ -68,7 +68,7 @@ func (r *Runner) readSpeed(t *trial) {
 	if err := r.Short.Measure(t.Short, r.speedsBeside(t)); err != nil {
 		end.Kind, end.Note = speedless, err.Error()
 		mayDependOnSize := errors.Is(err, short.ErrTooFewReadings) || t.mayHideCrash()
-		t.mayNeedLargerSize = mayDependOnSize && t.Configuration.ScaleOut < r.Launch.Launcher.Own.ScaleOut
+		t.mayNeedLargerSize = mayDependOnSize && t.Configuration.ScaleOut < r.Launcher.Own.ScaleOut
 		return
 	}
 	r.Note("%s: %s", t.Configuration, t.Short.Speed)
@@ -113,36 +113,36 @@ func (r *Runner) doubtOfSpeed(t *trial) model.DoubtReason {
 
 // skipSpeedless rules out a size without a speed. If no size has one, the search ends, since the fault is then
 // the script's or the pattern's. It goes on if the size may only be too small, or if a running trial can still succeed.
-func (r *Runner) skipSpeedless(t *trial, why string) error {
+func (s *situation) skipSpeedless(t *trial, why string) error {
 	t.refused = true
 	problem := fmt.Errorf("the trial on %s has no speed: %s", t.Configuration, why)
 	if !t.mayNeedLargerSize {
-		r.refusals++
+		s.refusals++
 	}
-	if !r.commandHasWorked() {
-		r.neverStarted = problem // any earlier one has been reported
-		if !t.mayNeedLargerSize && !r.awaitsShortTrial() {
+	if !s.commandHasWorked() {
+		s.neverStarted = problem // any earlier one has been reported
+		if !t.mayNeedLargerSize && !s.awaitsShortTrial() {
 			return problem
 		}
 	}
-	r.Note("%s; skipping that size", problem)
+	s.remark("%s; skipping that size", problem)
 	return nil
 }
 
 // sharesLackOfSpeed reports whether a configuration is skipped because a trial had no speed. After one that was too
 // small, the size must at least double or be the script's own, unless the user has listed the sizes.
-func (r *Runner) sharesLackOfSpeed(t *trial, c model.Configuration) bool {
-	settings := r.state.GetSettings()
+func (s *situation) sharesLackOfSpeed(t *trial, c model.Configuration) bool {
+	settings := s.state.GetSettings()
 	areListed := len(settings.GetScaleOuts())+len(settings.GetConfigurations()) > 0 && !settings.GetScaleOutsAssumed()
 	if !t.mayNeedLargerSize || areListed || c.MachineType != t.Configuration.MachineType {
 		return c == t.Configuration
 	}
-	return c.ScaleOut < min(2*t.Configuration.ScaleOut, r.Launch.Launcher.Own.ScaleOut)
+	return c.ScaleOut < min(2*t.Configuration.ScaleOut, s.Launcher.Own.ScaleOut)
 }
 
 // awaitsShortTrial reports whether one has been prepared, and is not settled yet.
-func (r *Runner) awaitsShortTrial() bool {
-	return slices.ContainsFunc(r.trials, func(t *trial) bool { return t.Short != nil && t.Phase != settled })
+func (s *situation) awaitsShortTrial() bool {
+	return slices.ContainsFunc(s.trials, func(t *trial) bool { return t.Short != nil && t.Phase != settled })
 }
 
 // removeSnapshot leaves it to a later command if trials are still in the queue, so that the remaining ones get the same files.

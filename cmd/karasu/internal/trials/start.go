@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -56,13 +57,13 @@ func (r *Runner) fillSlots(ctx context.Context) karasuv1.TrialsEnd {
 
 // startNext asks the daemon for a trial, and starts it.
 func (r *Runner) startNext(ctx context.Context) (_ karasuv1.TrialsEnd, err error) {
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
 	t := &trial{notes: notes{Phase: claimed, Command: r.command, Fingerprint: launcher.Fingerprint()}}
 	if t.Trial, err = r.Journal.Add(t.notes); err != nil {
 		return noEnd, fmt.Errorf("save a trial: %w", err)
 	}
 	res, err := r.Logbook.Director.ClaimTrial(ctx, connect.NewRequest(&karasuv1.ClaimTrialRequest{
-		Job: r.job(), Terms: r.terms(ctx), TrialId: t.id(), Host: hostName(), Futility: strings.ToValidUTF8(r.futility().reason, "?"), Refusals: uint32(r.refusals),
+		Job: r.job(), Terms: r.terms(ctx), TrialId: t.id(), Host: hostName(), Futility: strings.ToValidUTF8(r.decide().futility.reason, "?"), Refusals: uint32(r.refusals),
 	}))
 	if err != nil {
 		return noEnd, cmp.Or(err, r.withdraw(ctx, t)) // the request may have claimed a size all the same
@@ -90,8 +91,7 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 	if err := t.SaveNotes(t.notes); err != nil || r.interrupted() {
 		return false, err
 	}
-	launch := r.Launch
-	launch.Workload, launch.Configuration = r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	launch := r.launchOf(t)
 	launch.StopAfterSeconds = r.stopAfter(t, assigned.GetStopAfterSeconds())
 	if remark := assigned.GetRemark(); remark != "" {
 		r.Note("%s", remark)
@@ -107,6 +107,13 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 	return true, nil
 }
 
+// launchOf describes the start of a trial or a closing run, without a time limit.
+func (r *Runner) launchOf(t *trial) wrapper.Launch {
+	launch := r.Launch
+	launch.Launcher, launch.Workload, launch.Configuration = r.Launcher, r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	return launch
+}
+
 // longWaitSeconds is the runtime from which a person wants to know how long a free trial will take.
 const longWaitSeconds = 60
 
@@ -115,7 +122,7 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	if r.IsBrief {
 		text = fmt.Sprintf("trial %d: %s", r.begun()+1, t.Configuration)
 	}
-	isCharged := Priced(r.state) || r.Launch.Launcher.Slurm
+	isCharged := Priced(r.state) || r.Launcher.Slurm
 	switch seconds := t.Estimate.Seconds; {
 	case seconds == 0:
 	case isCharged || !r.IsBrief:
@@ -126,7 +133,7 @@ func (r *Runner) announce(t *trial, stopAfter float64) {
 	if spent := r.Spent(); r.IsBrief && isCharged && spent.Trials > 0 { // no line has reported those trials
 		text += "; " + spent.Describe() + " spent so far"
 	}
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
 	if limit := launcher.TimeLimitOn(t.Configuration); r.Short == nil && limit > launcher.TimeLimitSeconds() {
 		text += "; on this size, its time limit is raised to " + report.Seconds(limit)
 	}

@@ -37,12 +37,14 @@ type Limits struct {
 
 // terms returns what the daemon needs to know for its decisions.
 func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
-	launcher := r.Launch.Launcher
+	launcher := r.Launcher
+	r.fingerprint = launcher.Fingerprint() // a script may be edited during its search
+	d := r.decide()
 	count := func(n int) uint32 { return uint32(min(n, math.MaxInt32)) }
 	terms := &karasuv1.TrialTerms{
-		MaxRuns: count(r.Limits.Runs), MinRuns: count(r.minRuns()), Parallel: count(r.Limits.Parallel), MaxCostUsd: r.Limits.USD,
-		ExcludedMachineTypes: r.excludedTypes(), Unavailable: r.unavailable(), Baseline: r.Baseline,
-		ControlSize: r.controlSize(), Stoppable: launcher.Stoppable,
+		MaxRuns: count(r.Limits.Runs), MinRuns: count(d.minRuns), Parallel: count(r.Limits.Parallel), MaxCostUsd: r.Limits.USD,
+		ExcludedMachineTypes: d.excluded, Unavailable: d.unavailable, Baseline: r.Baseline,
+		ControlSize: d.control, Stoppable: launcher.Stoppable,
 	}
 	terms.ChangedCommand, terms.Outline = r.changedCommand(), launcher.Outline()
 	terms.MaxRunsIsDefault, terms.MaxCostPerVersion = r.Limits.HasDefaultRuns, r.Limits.HasDefaultCost
@@ -62,16 +64,16 @@ func (r *Runner) terms(ctx context.Context) *karasuv1.TrialTerms {
 
 // minRuns includes one trial after a size has not started. Only that trial can tell a quota from a wrong
 // command, but earlier runs of the job may let the search conclude without it.
-func (r *Runner) minRuns() int {
-	if r.neverStarted != nil {
-		return max(r.Limits.MinRuns, 1)
+func (s *situation) minRuns() int {
+	if s.neverStarted != nil {
+		return max(s.Limits.MinRuns, 1)
 	}
-	return r.Limits.MinRuns
+	return s.Limits.MinRuns
 }
 
 // unavailable returns the search's sizes on which no trial can be started.
-func (r *Runner) unavailable() []*karasuv1.Configuration {
-	return slices.DeleteFunc(slices.Clone(r.review.GetListed()), func(c *karasuv1.Configuration) bool { return r.available(configuration(c)) })
+func (s *situation) unavailable() []*karasuv1.Configuration {
+	return slices.DeleteFunc(slices.Clone(s.review.GetListed()), func(c *karasuv1.Configuration) bool { return s.available(configuration(c)) })
 }
 
 // refresh sends the terms to the daemon, and applies its time limits to the running trials. The answer lists the
@@ -107,7 +109,7 @@ func (r *Runner) noteRefusals() {
 		return
 	}
 	for _, c := range r.candidates() {
-		if refusal := r.Launch.Launcher.Refusal(c); refusal != "" {
+		if refusal := r.Launcher.Refusal(c); refusal != "" {
 			r.Note("skipping %s, because %s", c, refusal)
 		}
 	}
@@ -115,7 +117,7 @@ func (r *Runner) noteRefusals() {
 
 // noteWholeMachines says how a study of ranks stays within one machine, if its sizes count whole ones.
 func (r *Runner) noteWholeMachines() {
-	launcher, machineTypes := r.Launch.Launcher, r.state.GetSettings().GetMachineTypes()
+	launcher, machineTypes := r.Launcher, r.state.GetSettings().GetMachineTypes()
 	if !r.isStudy() || launcher.Slurm || !launcher.CountsRanks() || len(machineTypes) != 1 {
 		return
 	}

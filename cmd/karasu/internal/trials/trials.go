@@ -18,7 +18,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/short"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -35,19 +34,10 @@ type Options struct {
 	// SharesDaemon is true if commands with other journals may use the daemon. Claims are then renewed while
 	// their trials run. A daemon that starts on demand has no such clients, and should be free to exit.
 	SharesDaemon bool
-	// Launch has the launcher, the supervisor and the streams. The runner adds the rest.
+	// Launch has the supervisor and the streams. The runner adds the rest.
 	Launch wrapper.Launch
-	Limits Limits
-	// Short is nil unless the trials are short ones.
-	Short *short.Study
-	// Excluded are machine types on which no trial is started. The name of a node covers its parts.
-	Excluded []string
-	// Baseline is the size that the user compares the result with, or nil.
-	Baseline *karasuv1.Configuration
 	// CountsCoreHours is true if the user has asked for core hours, which otherwise stand in for Slurm's bill.
 	CountsCoreHours bool
-	// Repeat tells the user how to continue this search, such as "repeat the command".
-	Repeat string
 	// Note receives progress messages. Recorded is called with the index of each step that a trial adds.
 	Note     func(format string, args ...any)
 	Recorded func(state *karasuv1.SearchState, step int)
@@ -135,49 +125,24 @@ type Result struct {
 // Runner runs the trials of one search. It is not safe for concurrent use.
 type Runner struct {
 	Options
-	state *karasuv1.SearchState
-	// review is the daemon's latest answer to the terms.
-	review *karasuv1.ReviewTrialsResponse
-	// command is the launcher's, as it is stored.
-	command []string
+	situation
 	// claims has the IDs that [Runner.noteClaims] last returned.
-	claims atomic.Pointer[[]string]
-	// trials are the settled ones and those of the journal, and running those whose endings are awaited.
-	trials, running []*trial
-	ended           chan *trial
-	signals         <-chan os.Signal
-	// closings are the search's closing runs, which are not among its trials.
-	closings []*trial
-
-	// measured is nil until the search has a trial's run.
-	measured *Measured
+	claims  atomic.Pointer[[]string]
+	ended   chan *trial
+	signals <-chan os.Signal
 	// checkNotice is the last that the user has seen.
 	checkNotice string
-
-	// signal and failure, once set, prevent further trials.
-	signal  os.Signal
+	// failure, once set, prevents further trials.
 	failure error
-	// neverStarted is the first trial that did not start before the command had worked, or nil.
-	neverStarted error
-	// cannotProveCommand is true once no smaller size is left on which the command could show that it works.
-	cannotProveCommand bool
-	// lacking are the machine types that the command has reported as unavailable.
-	lacking []string
-	// refusals counts the latest trials that did not start.
-	refusals int
-	// approaches counts the calls of [Runner.approachRejections] since the latest run or rejection.
-	approaches int
 	// hasRepeatedCrash limits [Runner.repeatCrashes] to one round.
 	hasRepeatedCrash bool
-	// disruptions counts the latest trials that were [wrapper.Disrupted].
-	disruptions int
 	// billing has the rates of the latest terms, and may be nil.
 	billing *karasuv1.BillingRates
 }
 
 // New returns a runner for a search, with the trials that it already has.
-func New(ctx context.Context, state *karasuv1.SearchState, o Options) (*Runner, error) {
-	r := &Runner{Options: o, state: state, command: wrapper.WithoutSecrets(o.Launch.Launcher.Words), ended: make(chan *trial)}
+func New(ctx context.Context, state *karasuv1.SearchState, terms Terms, o Options) (*Runner, error) {
+	r := &Runner{Options: o, situation: newSituation(state, terms), ended: make(chan *trial)}
 	if err := r.load(ctx); err != nil {
 		return nil, err
 	}
@@ -249,10 +214,10 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 		r.fail(r.neverStarted)
 	}
 	r.removeSnapshot()
-	futile := r.futility()
+	futile := r.decide().futility
 	result := Result{
 		State: r.state, End: ends[end], Signal: r.signal, Best: r.review.GetBest(), Spent: r.Spent(),
-		Launcher: r.Launch.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
+		Launcher: r.Launcher, Futility: futile.reason + futile.pointer, Changed: r.Changed(), SubmittedJobs: r.submittedJobs(),
 		NeedsShortTrials: r.review.GetTimedOut() != nil && r.canBeShort(), HarmlessLines: r.harmlessLines(), HasPassedCheck: r.HasPassedCheck(),
 	}
 	result.Unit, result.Rates = r.Unit(), r.rates()
