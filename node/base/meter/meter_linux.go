@@ -1,0 +1,213 @@
+package meter
+
+import (
+	"math"
+	"os"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
+
+	"github.com/karasu-project/karasu/node/base/machine"
+)
+
+const (
+	// pauseFactor is how many times as long as its own CPU time a sample is followed by a pause. There are two kinds of
+	// sample, so together they take under 1% of a core.
+	pauseFactor = 250
+	// The pauses also grow with the command's age, from firstPause to usualPause.
+	firstPause, usualPause, pausesPerAge = 50 * time.Millisecond, time.Second, 10
+)
+
+// Meter measures one command. The process adopts the command's orphans meanwhile, so it must start nothing else.
+type Meter struct {
+	detail Detail
+	// tree is nil if /proc cannot be read.
+	tree  *tree
+	start time.Time
+	stop  chan struct{}
+
+	// mu guards the tree and the rest.
+	mu sync.Mutex
+	// reapedBefore and busyBefore are the CPU times of this process's children and of its CPUs at the start.
+	reapedBefore, busyBefore float64
+	peakBytes                float64
+	// nextShared is the earliest time for [Meter.sampleShared].
+	nextShared time.Time
+	// threads has the latest times of each thread that was seen, and sampled the sum of all that they have added.
+	threads map[int]procfs.ProcSchedstat
+	sampled procfs.ProcSchedstat
+}
+
+// New must precede the start of the command.
+func New(detail Detail) *Meter {
+	m := &Meter{detail: detail, tree: newTree(), start: time.Now(), stop: make(chan struct{}), reapedBefore: cpuSecondsOf(usageOf(unix.RUSAGE_CHILDREN))}
+	if m.tree == nil {
+		return m
+	}
+	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // if a sandbox refuses that, the orphans are missed
+	if detail == WithWaits {
+		m.busyBefore = busySeconds(m.tree.fs)
+	}
+	return m
+}
+
+// Follow samples a command that has started. Its caller waits for that process, and the meter for the orphans.
+func (m *Meter) Follow(pid int) {
+	if m.tree == nil {
+		return
+	}
+	m.tree.command = pid
+	go func() {
+		for pause := firstPause; ; {
+			select {
+			case <-m.stop:
+				return
+			case <-time.After(pause):
+				pause = max(m.sample(), min(time.Since(m.start)/pausesPerAge, usualPause), firstPause)
+			}
+		}
+	}()
+}
+
+// sample returns the shortest pause that may follow.
+func (m *Meter) sample() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var processes []process
+	pause := pauseAfter(func() {
+		processes = m.tree.processes()
+		m.tree.reapOrphans(processes)
+		if m.detail == WithWaits {
+			m.sampleThreads(processes)
+		}
+	})
+	resident := 0.0
+	for _, p := range processes {
+		resident += float64(p.stat.ResidentMemory())
+		m.peakBytes = max(m.peakBytes, float64(p.stat.ResidentMemory()))
+	}
+	// The sum counts shared pages several times. The exact figure takes about 15 ms for each GiB, so short peaks may be missed.
+	const clearRise = 1.05
+	if resident > clearRise*m.peakBytes && time.Now().After(m.nextShared) {
+		m.nextShared = time.Now().Add(pauseAfter(func() { m.sampleShared(processes) }))
+	}
+	return pause
+}
+
+// sampleShared adds up the proportional set sizes, which divide each shared page among its processes.
+func (m *Meter) sampleShared(processes []process) {
+	sum := 0.0
+	for _, p := range processes {
+		memory, _ := p.ProcSMapsRollup() // zero if it has ended, or belongs to another user
+		sum += float64(memory.Pss)
+	}
+	m.peakBytes = max(m.peakBytes, sum)
+}
+
+func (m *Meter) sampleThreads(processes []process) {
+	seen := map[int]procfs.ProcSchedstat{}
+	for _, p := range processes {
+		threads, _ := m.tree.fs.AllThreads(p.PID) // none if it has ended
+		for _, thread := range threads {
+			now, err := thread.Schedstat()
+			before := m.threads[thread.PID]
+			if err != nil || now.RunningNanoseconds < before.RunningNanoseconds || now.WaitingNanoseconds < before.WaitingNanoseconds {
+				continue
+			}
+			seen[thread.PID] = now
+			m.sampled.RunningNanoseconds += now.RunningNanoseconds - before.RunningNanoseconds
+			m.sampled.WaitingNanoseconds += now.WaitingNanoseconds - before.WaitingNanoseconds
+		}
+	}
+	m.threads = seen
+}
+
+// pauseAfter does some work, and returns the pause that its CPU time calls for.
+func pauseAfter(work func()) time.Duration {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var before, after unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &before) // every Linux has that clock
+	work()
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &after)
+	return pauseFactor * time.Duration(after.Nano()-before.Nano())
+}
+
+// PlaceSoFar returns where the running command has worked until now.
+func (m *Meter) PlaceSoFar() Place { return m.read().PlaceOf(time.Since(m.start).Seconds()) }
+
+// Stop returns the reading, once the command has been waited for.
+func (m *Meter) Stop(*os.ProcessState) Reading {
+	close(m.stop)
+	return m.read()
+}
+
+func (m *Meter) read() Reading {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := Reading{CPUSeconds: m.cpuSeconds() - m.reapedBefore, PeakBytes: m.peakBytes}
+	// The kernel knows the peak of the largest process, but each inherits that of this one.
+	const bytesPerKiB = 1024
+	if largest := usageOf(unix.RUSAGE_CHILDREN).Maxrss; largest > usageOf(unix.RUSAGE_SELF).Maxrss {
+		r.PeakBytes = max(r.PeakBytes, bytesPerKiB*float64(largest))
+	}
+	if m.tree == nil {
+		return r
+	}
+	r.HasOtherHosts = m.tree.hasOtherHosts
+	if m.detail == WithWaits && m.sampled.RunningNanoseconds > 0 {
+		// The samples miss most of a short process, so only their ratio is used.
+		r.WaitSeconds = r.CPUSeconds * float64(m.sampled.WaitingNanoseconds) / float64(m.sampled.RunningNanoseconds)
+		r.OtherSeconds = max(busySeconds(m.tree.fs)-m.busyBefore-r.CPUSeconds, 0)
+		r.CPUs, r.Cores = machine.This().CPUs, machine.This().Cores
+	}
+	return r
+}
+
+// cpuSeconds returns the time of the children that this process has waited for, and of the descendants that remain. Those may
+// be ending, and a process that is waited for during a count is counted twice or not at all, so two counts must agree.
+func (m *Meter) cpuSeconds() (seconds float64) {
+	const maxCounts, tolerance = 5, 0.01
+	for range maxCounts {
+		hasChildren := unix.Waitid(unix.P_ALL, 0, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
+		earlier := seconds
+		seconds = cpuSecondsOf(usageOf(unix.RUSAGE_CHILDREN))
+		if !hasChildren || m.tree == nil {
+			break
+		}
+		for _, p := range m.tree.processes() {
+			seconds += p.cpuSeconds()
+		}
+		if math.Abs(seconds-earlier) <= tolerance*seconds {
+			break
+		}
+	}
+	return seconds
+}
+
+func usageOf(who int) (u unix.Rusage) {
+	_ = unix.Getrusage(who, &u) // it fails only for a wrong argument
+	return u
+}
+
+func cpuSecondsOf(u unix.Rusage) float64 {
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano()).Seconds()
+}
+
+// busySeconds returns the time for which the CPUs in this process's affinity mask have worked, or 0.
+func busySeconds(fs procfs.FS) (seconds float64) {
+	var allowed unix.CPUSet
+	stat, err := fs.Stat()
+	if err != nil || unix.SchedGetaffinity(0, &allowed) != nil {
+		return 0
+	}
+	for number, cpu := range stat.CPU {
+		if allowed.IsSet(int(number)) {
+			seconds += cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ
+		}
+	}
+	return seconds
+}

@@ -1,0 +1,25 @@
+//go:build !linux
+
+package meter
+
+import "os"
+
+// Meter sees only the CPU time of the processes that their parents have waited for.
+type Meter struct{}
+
+// New returns a meter.
+func New(Detail) *Meter { return new(Meter) }
+
+// Follow does nothing.
+func (*Meter) Follow(int) {}
+
+// PlaceSoFar cannot tell.
+func (*Meter) PlaceSoFar() Place { return Unknown }
+
+// Stop returns the reading for a command that has ended in a state, which may be nil.
+func (*Meter) Stop(state *os.ProcessState) Reading {
+	if state == nil {
+		return Reading{}
+	}
+	return Reading{CPUSeconds: (state.UserTime() + state.SystemTime()).Seconds()}
+}
