@@ -66,6 +66,9 @@ const (
 	DoubtChangedCommand DoubtReason = "changed-command"
 	// DoubtSuspectedCrash marks a trial whose errors no other size has explained yet.
 	DoubtSuspectedCrash DoubtReason = "suspected-crash"
+	// DoubtBusyMachine marks a trial that other work has slowed. DoubtKeptWork marks the repeat of such a first trial, if it did far less.
+	DoubtBusyMachine    DoubtReason = "busy-machine"
+	DoubtKeptWork       DoubtReason = "kept-work"
 	DoubtQueueInRuntime DoubtReason = "queue-in-runtime"
 	DoubtTrialGPUs      DoubtReason = "trial-gpus"
 	DoubtMixedNodes     DoubtReason = "mixed-nodes"

@@ -61,6 +61,8 @@ var doubtTexts = map[DoubtReason]doubtText{
 
 	DoubtChangedCommand: {key: "the trials ran different commands or scripts"},
 	DoubtSuspectedCrash: {key: "a trial succeeded, but its output ends with signs of a crash"},
+	DoubtBusyMachine:    {key: "busy-machine", sentence: "other work slowed the trials, so they show the job on a busy machine; once it is idle, search again with --restart"},
+	DoubtKeptWork:       {key: "kept-work", sentence: "the first trial needed over three times the CPU time of its repeat"},
 	DoubtQueueInRuntime: {key: "the command's time includes the wait in Slurm's queue; " +
 		"put sbatch, srun or salloc directly after --, or write the job's runtime to $KARASU_RUNTIME_FILE"},
 	DoubtTrialGPUs:  {key: "the trials ran on different models of GPU; name one, as in --gres=gpu:MODEL:1"},

@@ -84,6 +84,8 @@ type Run struct {
 	// GPUModel is the model of GPU that the run's source names beside its machine type, or "". Several models at once
 	// are joined by "+", as in a100+v100. It is private, and no part of the ID.
 	GPUModel string
+	// Use is what its processes have consumed. Unlike Metrics, it is never published.
+	Use Use
 	// Allocation is what the run had, if its Configuration is derived from that.
 	Allocation Allocation
 }
@@ -135,7 +137,7 @@ func (r Run) Validate() error {
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {
 		return invalid("held share", "must be between 0 and 1: %g", r.HeldShare)
 	}
-	return cmp.Or(r.Allocation.Validate(), r.Billing.Validate(), r.Metrics.Validate())
+	return cmp.Or(r.Allocation.Validate(), r.Billing.Validate(), r.Use.Validate(), r.Metrics.Validate())
 }
 
 // ValidateSeconds checks a finite time from [MinRuntime] to [MaxRuntime].

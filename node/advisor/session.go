@@ -201,7 +201,7 @@ func (a *Advisor) reported(t *session, req *karasuv1.ReportRunRequest) (model.Ru
 	}
 	run := model.Run{
 		Workload: t.workload, Configuration: c, Doubts: wire.ToDoubts(req), Timing: model.Timing(req.GetTiming()), LackedMemory: req.GetLackedMemory(),
-		RuntimeSeconds: req.GetRuntimeSeconds(), Outcome: wire.ToOutcome(req.GetOutcome()), Start: a.Now().UTC(), Trial: true,
+		RuntimeSeconds: req.GetRuntimeSeconds(), Outcome: wire.ToOutcome(req.GetOutcome()), Start: a.Now().UTC(), Trial: true, Use: wire.ToUse(req.GetUse()),
 	}
 	run.Workload.InputBytes = cmp.Or(req.GetInputBytes(), run.Workload.InputBytes)
 	// The labels of an automatically named job must not be published through its reports.

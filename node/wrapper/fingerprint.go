@@ -49,6 +49,9 @@ func (l *Launcher) Outline() *karasuv1.CommandOutline {
 	return outline
 }
 
+// NamesScript reports whether one of the command's words is the path of a script.
+func (l *Launcher) NamesScript() bool { return len(scriptsOf(l.Words)) > 0 }
+
 // withJoinedValues joins each option with the next word, so that --run-id 7 has an ID and ./run 7 has none.
 func withJoinedValues(words []string) (joined []string) {
 	for i, word := range words {

@@ -46,6 +46,8 @@ type Launcher struct {
 	command   command
 	// hasWorkerPerGPU is set by [Launcher.WithWorkerPerGPU].
 	hasWorkerPerGPU bool
+	// worksElsewhere is set by [Launcher.Elsewhere].
+	worksElsewhere bool
 }
 
 // NewLauncher reads a command, and returns an error if trials could not be sized or measured with it.

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/karasu-project/karasu/node/base/meter"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -32,6 +33,8 @@ type ending struct {
 	note    string
 	// onSlurm is the ending of a job that Slurm has measured, or nil.
 	onSlurm *Ending
+	// local is as in [Ending].
+	local *meter.Reading
 	// isRejected is as in [follower.isRejected].
 	isRejected bool
 }
@@ -46,14 +49,18 @@ func stoppedEarly(signals signalQueue) (_ ending, stopped bool) {
 	return ending{}, false
 }
 
-// launch runs a command in the wrapper's process group, so that it keeps the terminal.
-func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueue) ending {
+// launch runs a command in the wrapper's process group, so that it keeps the terminal. The meter may be nil.
+func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueue, m *meter.Meter) (end ending) {
 	if end, stopped := stoppedEarly(signals); stopped {
 		return end
 	}
 	p, end := j.start(ctx, argv, env, nil)
 	if p == nil {
 		return end
+	}
+	if m != nil {
+		m.Follow(p.cmd.Process.Pid)
+		defer func() { end.local = new(m.Stop(p.state())) }()
 	}
 	stopped := false
 	for {
@@ -103,6 +110,19 @@ func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall
 		close(p.done)
 	}()
 	return p, ending{started: true}
+}
+
+// state is nil unless the process, which may be nil, has ended.
+func (p *process) state() *os.ProcessState {
+	if p == nil {
+		return nil
+	}
+	select {
+	case <-p.done:
+		return p.cmd.ProcessState
+	default:
+		return nil
+	}
 }
 
 // ending must be called after done is closed. stopped is true if the process was sent a stop signal.

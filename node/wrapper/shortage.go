@@ -38,7 +38,7 @@ const gotMachines = karasuv1.Shortage_SHORTAGE_UNSPECIFIED
 // excuseShortage corrects the report of a run that did not get its machines. The run's time is not that of the job, so it is dropped.
 func (j *Job) excuseShortage(r *karasuv1.FinishRunRequest, end ending) {
 	if r.Shortage = j.shortageOf(end); r.GetShortage() != gotMachines {
-		r.Result, r.Note, r.RuntimeSeconds, r.BilledSeconds, r.Usage = karasuv1.RunResult_RUN_RESULT_EXCUSED, end.note, 0, 0, nil
+		r.Result, r.Note, r.RuntimeSeconds, r.BilledSeconds, r.Usage, r.Use = karasuv1.RunResult_RUN_RESULT_EXCUSED, end.note, 0, 0, nil, nil
 	}
 }
 

@@ -40,7 +40,7 @@ func (c *slurmCommand) usageOf(end Ending, machineType string, limits slurm.Allo
 		maxMiB = min(maxMiB, withAllCPUs)
 	}
 	largest := c.site.sizing.largestRequest()
-	return &karasuv1.ResourceUsage{
+	u := &karasuv1.ResourceUsage{
 		Ending: usageEndingOf(end), ElapsedSeconds: uint32(r.ElapsedSeconds),
 		PeakMib: peakOf(end), GrantedMib: uint32(r.GrantedMiB()), MaxMib: uint32(cmp.Or(maxMiB, limits.MaxMiBPerNode)),
 		GrantedSeconds: uint32(r.LimitSeconds), MaxSeconds: uint32(limits.MaxSeconds),
@@ -49,6 +49,10 @@ func (c *slurmCommand) usageOf(end Ending, machineType string, limits slurm.Allo
 		MemoryPerCpu: memory.Request.Per == slurm.PerCPU, MemoryPerGpu: memory.Request.Per == slurm.PerGPU,
 		UnevenNodes: maySpread && !c.own.FixesTasksPerNode(), RunsUntilLimit: c.own.IsChain() || c.own.Stop().Seconds > 0,
 	}
+	if hasGPUs := cmp.Or(r.GPUs, memory.Layout.GPUs) > 0 || r.GPUModel != ""; r.Nodes == 1 && !hasGPUs {
+		u.CpuSeconds, u.Cpus, u.Tasks = r.CPUSeconds, uint32(r.CPUs), uint32(c.own.Tasks())
+	}
+	return u
 }
 
 // peakOf rounds a tiny peak up to the lowest that counts, if the job's CPU time shows that Slurm has sampled its program.

@@ -24,15 +24,13 @@ type SizedEnding struct {
 	Size int
 }
 
-func (t SizedEnding) seconds() float64 { return cmp.Or(t.StatedSeconds, t.WallSeconds) }
-
 // sizeStep leads from one trial to another on a larger size.
 type sizeStep struct{ from, to SizedEnding }
 
 func (s sizeStep) growth() float64 { return float64(s.to.Size) / float64(s.from.Size) }
 
 func (s sizeStep) speedUp() float64 {
-	return s.from.seconds() / s.to.seconds()
+	return s.from.Seconds() / s.to.Seconds()
 }
 
 func (s sizeStep) efficiency() float64 { return s.speedUp() / s.growth() }

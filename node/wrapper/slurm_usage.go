@@ -3,6 +3,7 @@ package wrapper
 import (
 	"cmp"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/platform/slurm"
 )
 
@@ -12,10 +13,8 @@ import (
 // format of gres/gpuutil was checked against Slurm's source, and not on real GPUs.
 
 const (
-	// With less than minCPUSeconds or minBusyCPUs, Slurm has probably not seen the program's processes.
-	minCPUSeconds, minBusyCPUs = 5, 0.5
-	// minBusyShare of a unit's cores must be in use. Leaving half of them idle for memory bandwidth is common.
-	minBusyShare = 0.25
+	// With less than minCPUSeconds, Slurm has probably not seen the program's processes.
+	minCPUSeconds = 5
 	// clearlyBusier is the growth in busy CPUs that is beyond noise.
 	clearlyBusier = 1.2
 	// severalGPUs is a utilisation that one GPU cannot reach, with a margin for samples from different moments.
@@ -24,8 +23,8 @@ const (
 
 // busyCPUs returns the mean number of CPUs that the trial's program kept busy, or 0 if that is unknown.
 func (t SizedEnding) busyCPUs() float64 {
-	seconds := min(t.seconds(), t.WallSeconds)
-	if seconds == 0 || t.Slurm.CPUSeconds < max(minCPUSeconds, minBusyCPUs*seconds) {
+	seconds := min(t.Seconds(), t.WallSeconds)
+	if seconds == 0 || t.Slurm.CPUSeconds < max(minCPUSeconds, model.MinBusyCores*seconds) {
 		return 0
 	}
 	return t.Slurm.CPUSeconds / seconds
@@ -73,7 +72,7 @@ func (s series) leavesCoresIdle(t SizedEnding) bool {
 	if s.layout.Unit == slurm.Node {
 		cpus = r.CPUs / t.Size
 	}
-	needed := minBusyShare * float64(cpus) / float64(max(r.Node.Threads, 1))
+	needed := model.IdleShare * float64(cpus) / float64(max(r.Node.Threads, 1))
 	busy := t.busyCPUs()
 	asksForFewer := s.statedCPUsPerNode > 0 && float64(s.statedCPUsPerNode) < needed
 	if asksForFewer { // only its CPU time can show that it starts further threads

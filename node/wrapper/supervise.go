@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/meter"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -53,7 +54,7 @@ func Supervise(ctx context.Context, dir string, note func(format string, args ..
 		}
 	}
 	job := &Job{Detached: o.Detached, Stdin: fromBeginning(os.Stdin), Stdout: os.Stdout, Stderr: os.Stderr, Note: note, dir: o.Dir}
-	run := s.run
+	run := s.runHere
 	if o.Slurm != nil {
 		run = s.runOnSlurm
 	}
@@ -89,7 +90,9 @@ type supervisor struct {
 	hasKilled bool
 
 	process *process
-	start   time.Time
+	// meter is nil unless the command may work on this machine.
+	meter *meter.Meter
+	start time.Time
 	// since reads the clocks.
 	since func(time.Time) elapsed
 }
@@ -110,6 +113,21 @@ func (s *supervisor) listen(control io.Reader) {
 	}
 }
 
+// runHere runs a command that is no job of Slurm. It measures the command, and keeps the ends of its standard error.
+func (s *supervisor) runHere(ctx context.Context, job *Job) Ending {
+	if errs, err := newErrorOutput(job.Stderr); err == nil { // otherwise its errors are not read
+		job.Stderr = errs.writer
+		defer func() { _ = os.WriteFile(s.trial.ErrorsFile(), errs.finish(ctx, s.signals), 0o600) }() // the same on a full disk
+	}
+	if !s.order.MayWorkHere {
+		return s.run(ctx, job)
+	}
+	s.meter = meter.New(meter.WithWaits)
+	end := s.run(ctx, job)
+	end.Local = new(s.meter.Stop(s.process.state()))
+	return end
+}
+
 func (s *supervisor) run(ctx context.Context, job *Job) Ending {
 	s.start, s.since = time.Now(), job.since
 	p, refusal := job.start(ctx, s.order.Argv, s.order.Env, ownGroup())
@@ -117,13 +135,18 @@ func (s *supervisor) run(ctx context.Context, job *Job) Ending {
 		return Ending{Kind: NotStarted, Note: refusal.note, Start: s.start}
 	}
 	s.watch(p)
+	if s.meter != nil {
+		s.meter.Follow(p.cmd.Process.Pid)
+	}
 	var limit <-chan time.Time
 	for {
 		select {
 		case <-p.done:
 			return s.ownEnding()
 		case <-limit:
-			return s.cutShort(Stopped, syscall.SIGTERM)
+			if !s.order.StopsOnlyHere || s.meter != nil && s.meter.PlaceSoFar() != meter.Elsewhere {
+				return s.cutShort(Stopped, syscall.SIGTERM)
+			}
 		case i := <-s.instructions:
 			limit = s.after(i.StopAfterSeconds)
 		case signal := <-s.signals:

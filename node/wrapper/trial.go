@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/meter"
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -31,6 +32,8 @@ type Launch struct {
 	Configuration *karasuv1.Configuration
 	// StopAfterSeconds is as in [Trial.StopAfter].
 	StopAfterSeconds float64
+	// StopsOnlyHere is true if that limit holds only for a command that works on this machine. Ending a launcher could leave its machines rented.
+	StopsOnlyHere bool
 	// Supervisor is a command that calls [Supervise] with one more argument.
 	Supervisor []string
 	// Stdin is nil, or a regular file that each trial reads from its beginning.
@@ -49,6 +52,8 @@ type order struct {
 	Waits bool
 	// SetsType is true if the command has a placeholder for the machine type.
 	SetsType bool `json:",omitempty"`
+	// MayWorkHere is true if the command is measured. StopsOnlyHere is as in [Launch].
+	MayWorkHere, StopsOnlyHere bool `json:",omitempty"`
 	// Dir is the folder in which the command runs, or "" for that of the supervisor.
 	Dir string `json:",omitempty"`
 }
@@ -129,6 +134,7 @@ func (t *Trial) order(l Launch) order {
 	w := l.Workload
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.ID(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
 	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits, SetsType: template(l.Launcher.Words).hasType()}
+	o.MayWorkHere, o.StopsOnlyHere = l.Launcher.job.mayWorkHere(l.Launcher.command), l.StopsOnlyHere
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
 	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.ID(),
 		runtimeVariable+"="+t.path(runtimeFile), abortVariable+"="+t.path(abortFile))
@@ -276,6 +282,8 @@ type Ending struct {
 	FailedStep bool
 	// Slurm is the record of a Slurm job that has run, or nil. It is for the methods of [Launcher].
 	Slurm *slurm.Record `json:",omitempty"`
+	// Local is what the command has consumed on this machine. It is nil if the command is known to work elsewhere.
+	Local *meter.Reading `json:",omitempty"`
 }
 
 // HeldSeconds returns the time for which a Slurm job held its allocation, even if it added no run.

@@ -54,6 +54,8 @@ type Job struct {
 	Detached *bool
 	// Rerun repeats a run that failed on a tuned configuration, once.
 	Rerun bool
+	// OwnsProcess is true if the process starts nothing else while the job runs. Only then can a local command be measured.
+	OwnsProcess bool
 	// FirstAnswer, if set, sizes a job that has never completed. That size remains its baseline.
 	FirstAnswer FirstAnswer
 	// FindCrash, if set, reads the output of a Slurm job that has succeeded.
@@ -378,7 +380,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	if call.Slurm != nil {
 		end = j.launchOnSlurm(ctx, a, call, env, e.runtimePath(), signals)
 	} else {
-		end = j.launch(ctx, call.Argv, env, signals)
+		end = j.launch(ctx, call.Argv, env, signals, j.meterFor(a.command))
 	}
 	r.Result, r.Note = end.result, end.note
 	j.recordTime(e, end, j.since(start))
@@ -393,6 +395,7 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 	}
 	j.addDigests(a, end)
 	j.addUsage(ctx, a, end)
+	addUse(r, end)
 	j.excuseRefusal(ctx, e, end)
 	j.excuseShortage(r, end)
 	j.finish(ctx, a, e, signals)

@@ -40,7 +40,7 @@ func mergeReport(s *karasuv1.Search, i int, imported *model.Run) bool {
 		return false
 	}
 	imported.Timing = inheritedTiming(&reported, imported)
-	imported.LackedMemory = imported.LackedMemory || reported.LackedMemory
+	imported.LackedMemory, imported.Use = imported.LackedMemory || reported.LackedMemory, imported.Use.Or(reported.Use)
 	s.Runs[i], s.ImportedRuns = wire.FromRun(*imported), append(s.ImportedRuns, id)
 	return true
 }

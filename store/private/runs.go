@@ -48,9 +48,9 @@ func validate(runs []model.Run) ([]model.Run, error) {
 }
 
 // mayAmend reports whether a run may state more than a stored one with its ID: a second source may know that
-// the runtime is partial, why it failed, its GPU, what was billed, or that the job has changed since.
+// the runtime is partial, why it failed, its GPU, what it used, what was billed, or that the job has changed since.
 func mayAmend(r model.Run) bool {
-	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || statesBill(r) || statesEarlierVersion(r)
+	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || r.Use.IsKnown() || statesBill(r) || statesEarlierVersion(r)
 }
 
 func statesEarlierVersion(r model.Run) bool { return r.Doubts.Has(model.DoubtEarlierVersion) }
@@ -65,7 +65,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 		stored.Timing = r.Timing
 	}
 	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
-	stored.GPUModel = cmp.Or(r.GPUModel, stored.GPUModel)
+	stored.GPUModel, stored.Use = cmp.Or(r.GPUModel, stored.GPUModel), stored.Use.Or(r.Use)
 	if statesEarlierVersion(r) {
 		stored.Doubts = stored.Doubts.Or(model.DoubtEarlierVersion)
 	}

@@ -35,6 +35,7 @@ func FromRun(r model.Run) *karasuv1.Run {
 		Timing:          karasuv1.Timing(r.Timing),
 		LackedMemory:    r.LackedMemory,
 		Allocation:      fromAllocation(r.Allocation),
+		Use:             FromUse(r.Use),
 	}
 	if r.TimeLimitSeconds > 0 {
 		m.TimeLimitSeconds = new(r.TimeLimitSeconds)
@@ -46,6 +47,19 @@ func FromRun(r model.Run) *karasuv1.Run {
 		m.GpuModel = new(r.GPUModel)
 	}
 	return m
+}
+
+// FromUse returns nil if nothing was measured.
+func FromUse(u model.Use) *karasuv1.RunUse {
+	if !u.IsKnown() {
+		return nil
+	}
+	return &karasuv1.RunUse{CpuSeconds: u.CPUSeconds, PeakBytes: u.PeakBytes, SeveralNodes: u.HadSeveralNodes}
+}
+
+// ToUse reverses [FromUse]. It validates nothing.
+func ToUse(m *karasuv1.RunUse) model.Use {
+	return model.Use{CPUSeconds: m.GetCpuSeconds(), PeakBytes: m.GetPeakBytes(), HadSeveralNodes: m.GetSeveralNodes()}
 }
 
 func fromBilling(b model.Billing) *karasuv1.RunBilling {
@@ -87,7 +101,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Outcome: ToOutcome(m.GetOutcome()), Start: start, Metrics: measure.FromProto(m.GetMetrics()),
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubts: ToDoubts(m), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
-		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: ToAllocation(m.GetAllocation()),
+		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: ToAllocation(m.GetAllocation()), Use: ToUse(m.GetUse()),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

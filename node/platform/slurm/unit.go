@@ -138,6 +138,13 @@ func (c *Command) repeatsNodes(node catalog.Partition) bool {
 	return part.Fills(node.VCPUs, node.GPUs)
 }
 
+// StatesOnlyThreads reports whether a job asks for several CPUs for a task, and for neither nodes, tasks nor GPUs.
+// It is then one process, even if that fills its node.
+func (c *Command) StatesOnlyThreads() bool {
+	r := c.request()
+	return r.cpusPerTask > 1 && r.gpus == 0 && !c.StatesNodes() && !c.statesTasks()
+}
+
 // UnitOfPlaceholder returns the unit that a placeholder counts, by the option in which it stands.
 func (c *Command) UnitOfPlaceholder(placeholder string) Unit {
 	standsIn := func(names ...string) bool {

@@ -14,6 +14,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Each entry of the history stands for the imported runs of its Spark contexts, and until those
@@ -148,6 +149,7 @@ func (l *ledger) storeReports() {
 			r := model.Run{
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
 				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()), TimeLimitSeconds: float64(e.GetUsage().GetGrantedSeconds()),
+				Use: wire.ToUse(e.GetUse()),
 			}
 			origin := jobs.ReportOrigin
 			switch {

@@ -195,7 +195,7 @@ func checkFinish(r *karasuv1.FinishRunRequest) (job string, start time.Time, err
 	w.InputBytes = r.GetInputBytes()
 	run := model.Run{
 		Workload: w, Configuration: model.Configuration{MachineType: "x", ScaleOut: 1},
-		RuntimeSeconds: r.GetRuntimeSeconds(), Start: start, Outcome: model.Failed,
+		RuntimeSeconds: r.GetRuntimeSeconds(), Start: start, Outcome: model.Failed, Use: wire.ToUse(r.GetUse()),
 	}
 	if r.GetResult() == succeeded {
 		run.Outcome = model.OK
@@ -344,6 +344,7 @@ func (l *ledger) record(e *karasuv1.TunedRun, r *karasuv1.FinishRunRequest) erro
 	e.NotStarted = r.GetNotStarted() && r.GetResult() != succeeded
 	e.TimedOut = r.GetTimedOut() && r.GetResult() == cancelled && e.GetRuntimeSeconds() >= model.MinRuntime.Seconds()
 	e.ScriptDigest, e.CrashDigest, e.Usage = r.GetScriptDigest(), r.GetCrashDigest(), l.withLargestRequests(r.GetUsage())
+	e.Use = wire.FromUse(wire.ToUse(r.GetUse()))
 	l.discountCrash(e)
 	if l.onlySubmitted(e, r) {
 		e.Result, e.Note = unknown, fmt.Sprintf("the command returned after %s, so it may only have submitted the job", report.Seconds(e.GetRuntimeSeconds()))

@@ -615,7 +615,9 @@ type Run struct {
 	// The model of GPU that the run's source names beside its machine type. Several are joined by "+". This is never published.
 	GpuModel *string `protobuf:"bytes,180,opt,name=gpu_model,json=gpuModel,proto3,oneof" json:"gpu_model,omitempty"`
 	// What the run had, from which the daemon derives its configuration. Absent if its source states a size. This is never published.
-	Allocation    *RunAllocation `protobuf:"bytes,182,opt,name=allocation,proto3" json:"allocation,omitempty"`
+	Allocation *RunAllocation `protobuf:"bytes,182,opt,name=allocation,proto3" json:"allocation,omitempty"`
+	// Absent if it was not measured. This is never published.
+	Use           *RunUse `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -800,6 +802,13 @@ func (x *Run) GetGpuModel() string {
 func (x *Run) GetAllocation() *RunAllocation {
 	if x != nil {
 		return x.Allocation
+	}
+	return nil
+}
+
+func (x *Run) GetUse() *RunUse {
+	if x != nil {
+		return x.Use
 	}
 	return nil
 }
@@ -2061,9 +2070,11 @@ type SearchSettings struct {
 	MachineTypesAssumed bool `protobuf:"varint,16,opt,name=machine_types_assumed,json=machineTypesAssumed,proto3" json:"machine_types_assumed,omitempty"`
 	ScaleOutsAssumed    bool `protobuf:"varint,17,opt,name=scale_outs_assumed,json=scaleOutsAssumed,proto3" json:"scale_outs_assumed,omitempty"`
 	// The machine on which the client runs the trials as threads, such as host-16c-64g. It is empty if they may run elsewhere.
-	Host          string `protobuf:"bytes,18,opt,name=host,proto3" json:"host,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Host string `protobuf:"bytes,18,opt,name=host,proto3" json:"host,omitempty"`
+	// The client chose scale_outs from the cores of its machine. It lists others if a trial shows that the job works elsewhere.
+	ScaleOutsFromCores *bool `protobuf:"varint,19,opt,name=scale_outs_from_cores,json=scaleOutsFromCores,proto3,oneof" json:"scale_outs_from_cores,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *SearchSettings) Reset() {
@@ -2220,6 +2231,13 @@ func (x *SearchSettings) GetHost() string {
 		return x.Host
 	}
 	return ""
+}
+
+func (x *SearchSettings) GetScaleOutsFromCores() bool {
+	if x != nil && x.ScaleOutsFromCores != nil {
+		return *x.ScaleOutsFromCores
+	}
+	return false
 }
 
 // Prediction of what a configuration would do. Intervals are central 80%.
@@ -3883,6 +3901,7 @@ type ReportRunRequest struct {
 	Doubt         string      `protobuf:"bytes,8,opt,name=doubt,proto3" json:"doubt,omitempty"`
 	Timing        Timing      `protobuf:"varint,9,opt,name=timing,proto3,enum=karasu.v1.Timing" json:"timing,omitempty"`
 	LackedMemory  bool        `protobuf:"varint,10,opt,name=lacked_memory,json=lackedMemory,proto3" json:"lacked_memory,omitempty"`
+	Use           *RunUse     `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3992,6 +4011,13 @@ func (x *ReportRunRequest) GetLackedMemory() bool {
 		return x.LackedMemory
 	}
 	return false
+}
+
+func (x *ReportRunRequest) GetUse() *RunUse {
+	if x != nil {
+		return x.Use
+	}
+	return nil
 }
 
 type ReportRunResponse struct {
@@ -6936,7 +6962,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xcc\a\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xf2\a\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -6964,7 +6990,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tgpu_model\x18\xb4\x01 \x01(\tH\x03R\bgpuModel\x88\x01\x01\x129\n" +
 	"\n" +
 	"allocation\x18\xb6\x01 \x01(\v2\x18.karasu.v1.RunAllocationR\n" +
-	"allocationB\x15\n" +
+	"allocation\x12$\n" +
+	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03useB\x15\n" +
 	"\x13_time_limit_secondsB\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
@@ -7087,7 +7114,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x02 \x01(\tR\x03job\"J\n" +
 	"\x12DeleteRunsResponse\x12\x18\n" +
 	"\adeleted\x18\x01 \x01(\rR\adeleted\x12\x1a\n" +
-	"\bsearches\x18\x02 \x01(\rR\bsearches\"\x97\x05\n" +
+	"\bsearches\x18\x02 \x01(\rR\bsearches\"\xe9\x05\n" +
 	"\x0eSearchSettings\x12/\n" +
 	"\bworkload\x18\x01 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12%\n" +
 	"\x0etarget_seconds\x18\x02 \x01(\x01R\rtargetSeconds\x12\x1c\n" +
@@ -7111,7 +7138,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x0emin_efficiency\x18\x0f \x01(\x01R\rminEfficiency\x122\n" +
 	"\x15machine_types_assumed\x18\x10 \x01(\bR\x13machineTypesAssumed\x12,\n" +
 	"\x12scale_outs_assumed\x18\x11 \x01(\bR\x10scaleOutsAssumed\x12\x12\n" +
-	"\x04host\x18\x12 \x01(\tR\x04host\"\x8a\x06\n" +
+	"\x04host\x18\x12 \x01(\tR\x04host\x126\n" +
+	"\x15scale_outs_from_cores\x18\x13 \x01(\bH\x00R\x12scaleOutsFromCores\x88\x01\x01B\x18\n" +
+	"\x16_scale_outs_from_cores\"\x8a\x06\n" +
 	"\n" +
 	"Prediction\x12>\n" +
 	"\rconfiguration\x18\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -7309,7 +7338,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x19NextConfigurationResponse\x125\n" +
 	"\n" +
 	"suggestion\x18\x01 \x01(\v2\x15.karasu.v1.SuggestionR\n" +
-	"suggestion\"\xa2\x03\n" +
+	"suggestion\"\xc8\x03\n" +
 	"\x10ReportRunRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12'\n" +
@@ -7323,7 +7352,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05doubt\x18\b \x01(\tR\x05doubt\x12)\n" +
 	"\x06timing\x18\t \x01(\x0e2\x11.karasu.v1.TimingR\x06timing\x12#\n" +
 	"\rlacked_memory\x18\n" +
-	" \x01(\bR\flackedMemory\"t\n" +
+	" \x01(\bR\flackedMemory\x12$\n" +
+	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03use\"t\n" +
 	"\x11ReportRunResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x121\n" +
 	"\bexpected\x18\x02 \x01(\v2\x15.karasu.v1.PredictionR\bexpected\"%\n" +
@@ -7798,86 +7828,87 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*Argument)(nil),                     // 69: karasu.v1.Argument
 	(*ResourceMetrics)(nil),              // 70: karasu.v1.ResourceMetrics
 	(*RunDoubt)(nil),                     // 71: karasu.v1.RunDoubt
-	(*WatchedFolder)(nil),                // 72: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 73: karasu.v1.Pricing
-	(Verdict)(0),                         // 74: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 75: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 76: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 77: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 78: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 79: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 80: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 81: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 82: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 83: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 84: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 85: karasu.v1.Refusal
-	(*Record)(nil),                       // 86: karasu.v1.Record
-	(*RunSummary)(nil),                   // 87: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 88: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 89: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 90: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 91: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 92: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 93: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 94: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 95: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 96: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 97: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 98: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 99: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 100: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 101: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 102: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 103: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 104: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 105: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 106: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 107: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 108: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 109: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 110: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 111: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 112: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 113: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 114: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 115: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 116: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 117: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 118: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 119: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 120: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 121: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 122: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 123: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 124: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 125: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 126: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 127: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 128: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 129: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 130: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 131: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 132: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 133: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 134: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 135: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 136: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 137: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 138: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 139: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 140: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 141: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 142: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 143: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 144: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 145: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 146: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 147: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 148: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 149: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 150: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 151: karasu.v1.BackupResponse
+	(*RunUse)(nil),                       // 72: karasu.v1.RunUse
+	(*WatchedFolder)(nil),                // 73: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 74: karasu.v1.Pricing
+	(Verdict)(0),                         // 75: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 76: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 77: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 78: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 79: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 80: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 81: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 82: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 83: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 84: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 85: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 86: karasu.v1.Refusal
+	(*Record)(nil),                       // 87: karasu.v1.Record
+	(*RunSummary)(nil),                   // 88: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 89: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 90: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 91: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 92: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 93: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 94: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 95: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 96: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 97: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 98: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 99: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 100: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 101: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 102: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 103: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 104: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 105: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 106: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 107: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 108: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 109: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 110: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 111: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 112: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 113: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 114: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 115: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 116: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 117: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 118: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 119: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 120: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 121: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 122: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 123: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 124: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 125: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 126: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 127: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 128: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 129: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 130: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 131: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 132: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 133: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 134: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 135: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 136: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 137: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 138: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 139: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 140: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 141: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 142: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 143: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 144: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 145: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 146: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 147: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 148: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 149: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 150: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 151: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 152: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	69,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -7889,218 +7920,220 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	71,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
 	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
 	9,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
-	2,   // 9: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	72,  // 10: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
-	8,   // 11: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
-	10,  // 12: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
-	16,  // 13: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	8,   // 14: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	8,   // 15: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	8,   // 16: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	6,   // 17: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	7,   // 18: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	73,  // 19: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	7,   // 20: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	74,  // 21: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	22,  // 22: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	23,  // 23: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	22,  // 24: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	22,  // 25: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	22,  // 26: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	8,   // 27: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	21,  // 28: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	25,  // 29: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	22,  // 30: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	23,  // 31: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	24,  // 32: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	25,  // 33: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	7,   // 34: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	75,  // 35: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	22,  // 36: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	76,  // 37: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	28,  // 38: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	29,  // 39: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	22,  // 40: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	77,  // 41: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	30,  // 42: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	47,  // 43: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
-	78,  // 44: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	79,  // 45: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	27,  // 46: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 47: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	7,   // 48: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 49: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	7,   // 50: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	7,   // 51: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	7,   // 52: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	7,   // 53: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	7,   // 54: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	21,  // 55: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	8,   // 56: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	7,   // 57: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	26,  // 58: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	7,   // 59: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	24,  // 60: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	7,   // 61: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 62: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	71,  // 63: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 64: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	26,  // 65: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	22,  // 66: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	26,  // 67: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	8,   // 68: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	46,  // 69: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
-	26,  // 70: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	26,  // 71: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	21,  // 72: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	7,   // 73: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	46,  // 74: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
-	7,   // 75: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
-	7,   // 76: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
-	65,  // 77: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
-	4,   // 78: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
-	22,  // 79: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
-	22,  // 80: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
-	5,   // 81: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
-	7,   // 82: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
-	47,  // 83: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
-	22,  // 84: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	23,  // 85: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	22,  // 86: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	22,  // 87: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	24,  // 88: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	80,  // 89: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	75,  // 90: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	7,   // 91: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	22,  // 92: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	81,  // 93: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	82,  // 94: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	22,  // 95: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	83,  // 96: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	49,  // 97: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	22,  // 98: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	76,  // 99: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	84,  // 100: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	77,  // 101: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	22,  // 102: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	78,  // 103: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	27,  // 104: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 105: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	66,  // 106: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	67,  // 107: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	85,  // 108: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	51,  // 109: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	54,  // 110: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	86,  // 111: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	87,  // 112: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	88,  // 113: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	89,  // 114: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	90,  // 115: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	91,  // 116: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	92,  // 117: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	93,  // 118: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	94,  // 119: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	95,  // 120: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	58,  // 121: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 122: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	57,  // 123: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	58,  // 124: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	68,  // 125: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	63,  // 126: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	62,  // 127: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	61,  // 128: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	64,  // 129: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	12,  // 130: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	14,  // 131: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	17,  // 132: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	19,  // 133: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	96,  // 134: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	97,  // 135: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	98,  // 136: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	99,  // 137: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	100, // 138: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	31,  // 139: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	33,  // 140: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	35,  // 141: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	37,  // 142: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	39,  // 143: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	41,  // 144: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	43,  // 145: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	45,  // 146: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	101, // 147: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	102, // 148: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	103, // 149: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	104, // 150: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	105, // 151: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	106, // 152: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	107, // 153: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	108, // 154: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	109, // 155: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	110, // 156: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	111, // 157: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	112, // 158: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	50,  // 159: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	113, // 160: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	114, // 161: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	53,  // 162: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	115, // 163: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	116, // 164: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	117, // 165: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	118, // 166: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	119, // 167: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	56,  // 168: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	120, // 169: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	121, // 170: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	122, // 171: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	123, // 172: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	13,  // 173: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	15,  // 174: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	18,  // 175: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	20,  // 176: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	124, // 177: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	125, // 178: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	126, // 179: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	127, // 180: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	128, // 181: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	32,  // 182: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	34,  // 183: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	36,  // 184: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	38,  // 185: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	40,  // 186: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	42,  // 187: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	44,  // 188: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	48,  // 189: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	129, // 190: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	130, // 191: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	131, // 192: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	132, // 193: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	133, // 194: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	134, // 195: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	135, // 196: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	136, // 197: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	137, // 198: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	138, // 199: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	139, // 200: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	140, // 201: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	52,  // 202: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	141, // 203: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	142, // 204: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	55,  // 205: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	143, // 206: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	144, // 207: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	145, // 208: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	146, // 209: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	147, // 210: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	60,  // 211: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	148, // 212: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	149, // 213: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	150, // 214: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	151, // 215: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	173, // [173:216] is the sub-list for method output_type
-	130, // [130:173] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	72,  // 9: karasu.v1.Run.use:type_name -> karasu.v1.RunUse
+	2,   // 10: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
+	73,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	8,   // 12: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
+	10,  // 13: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
+	16,  // 14: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	8,   // 15: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	8,   // 16: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	8,   // 17: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	6,   // 18: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	7,   // 19: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	74,  // 20: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	7,   // 21: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	75,  // 22: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	22,  // 23: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	23,  // 24: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	22,  // 25: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	22,  // 26: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	22,  // 27: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	8,   // 28: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	21,  // 29: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	25,  // 30: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	22,  // 31: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	23,  // 32: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	24,  // 33: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	25,  // 34: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	7,   // 35: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	76,  // 36: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	22,  // 37: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	77,  // 38: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	28,  // 39: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	29,  // 40: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	22,  // 41: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	78,  // 42: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	30,  // 43: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	47,  // 44: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
+	79,  // 45: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	80,  // 46: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	27,  // 47: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 48: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	7,   // 49: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 50: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	7,   // 51: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	7,   // 52: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	7,   // 53: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	7,   // 54: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	7,   // 55: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	21,  // 56: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	8,   // 57: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	7,   // 58: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	26,  // 59: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	7,   // 60: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	24,  // 61: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	7,   // 62: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 63: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	71,  // 64: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 65: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	72,  // 66: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
+	26,  // 67: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	22,  // 68: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	26,  // 69: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	8,   // 70: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	46,  // 71: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
+	26,  // 72: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	26,  // 73: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	21,  // 74: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	7,   // 75: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	46,  // 76: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
+	7,   // 77: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
+	7,   // 78: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
+	65,  // 79: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
+	4,   // 80: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
+	22,  // 81: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
+	22,  // 82: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
+	5,   // 83: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
+	7,   // 84: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
+	47,  // 85: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
+	22,  // 86: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	23,  // 87: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	22,  // 88: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	22,  // 89: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	24,  // 90: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	81,  // 91: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	76,  // 92: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	7,   // 93: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	22,  // 94: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	82,  // 95: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	83,  // 96: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	22,  // 97: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	84,  // 98: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	49,  // 99: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	22,  // 100: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	77,  // 101: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	85,  // 102: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	78,  // 103: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	22,  // 104: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	79,  // 105: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	27,  // 106: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 107: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	66,  // 108: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	67,  // 109: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	86,  // 110: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	51,  // 111: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	54,  // 112: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	87,  // 113: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	88,  // 114: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	89,  // 115: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	90,  // 116: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	91,  // 117: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	92,  // 118: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	93,  // 119: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	94,  // 120: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	95,  // 121: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	96,  // 122: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	58,  // 123: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	59,  // 124: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	57,  // 125: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	58,  // 126: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	68,  // 127: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	63,  // 128: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	62,  // 129: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	61,  // 130: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	64,  // 131: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	12,  // 132: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	14,  // 133: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	17,  // 134: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	19,  // 135: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	97,  // 136: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	98,  // 137: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	99,  // 138: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	100, // 139: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	101, // 140: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	31,  // 141: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	33,  // 142: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	35,  // 143: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	37,  // 144: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	39,  // 145: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	41,  // 146: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	43,  // 147: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	45,  // 148: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	102, // 149: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	103, // 150: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	104, // 151: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	105, // 152: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	106, // 153: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	107, // 154: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	108, // 155: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	109, // 156: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	110, // 157: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	111, // 158: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	112, // 159: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	113, // 160: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	50,  // 161: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	114, // 162: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	115, // 163: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	53,  // 164: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	116, // 165: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	117, // 166: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	118, // 167: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	119, // 168: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	120, // 169: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	56,  // 170: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	121, // 171: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	122, // 172: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	123, // 173: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	124, // 174: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	13,  // 175: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	15,  // 176: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	18,  // 177: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	20,  // 178: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	125, // 179: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	126, // 180: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	127, // 181: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	128, // 182: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	129, // 183: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	32,  // 184: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	34,  // 185: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	36,  // 186: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	38,  // 187: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	40,  // 188: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	42,  // 189: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	44,  // 190: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	48,  // 191: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	130, // 192: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	131, // 193: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	132, // 194: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	133, // 195: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	134, // 196: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	135, // 197: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	136, // 198: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	137, // 199: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	138, // 200: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	139, // 201: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	140, // 202: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	141, // 203: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	52,  // 204: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	142, // 205: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	143, // 206: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	55,  // 207: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	144, // 208: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	145, // 209: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	146, // 210: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	147, // 211: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	148, // 212: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	60,  // 213: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	149, // 214: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	150, // 215: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	151, // 216: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	152, // 217: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	175, // [175:218] is the sub-list for method output_type
+	132, // [132:175] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -8127,6 +8160,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_stage_proto_init()
 	file_karasu_v1_throughput_proto_init()
 	file_karasu_v1_api_proto_msgTypes[2].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[15].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[19].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[23].OneofWrappers = []any{}

@@ -207,8 +207,12 @@ type ResourceUsage struct {
 	// 2147483647 stands for a script without a limit.
 	LargestScriptMib     uint32 `protobuf:"varint,14,opt,name=largest_script_mib,json=largestScriptMib,proto3" json:"largest_script_mib,omitempty"`
 	LargestScriptSeconds uint32 `protobuf:"varint,15,opt,name=largest_script_seconds,json=largestScriptSeconds,proto3" json:"largest_script_seconds,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The CPU time of all steps, and the CPUs and tasks that the job got. All are 0 for a job with GPUs or several nodes.
+	CpuSeconds    float64 `protobuf:"fixed64,16,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"`
+	Cpus          uint32  `protobuf:"varint,17,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	Tasks         uint32  `protobuf:"varint,18,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResourceUsage) Reset() {
@@ -346,7 +350,92 @@ func (x *ResourceUsage) GetLargestScriptSeconds() uint32 {
 	return 0
 }
 
-// RequestAdvice is the memory and the time that a Slurm job should ask for. Karasu does not apply it. 0 is unknown.
+func (x *ResourceUsage) GetCpuSeconds() float64 {
+	if x != nil {
+		return x.CpuSeconds
+	}
+	return 0
+}
+
+func (x *ResourceUsage) GetCpus() uint32 {
+	if x != nil {
+		return x.Cpus
+	}
+	return 0
+}
+
+func (x *ResourceUsage) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
+}
+
+// RunUse is what a run's processes have consumed. A figure of 0 is unknown.
+type RunUse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The user and system time of all processes.
+	CpuSeconds float64 `protobuf:"fixed64,1,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"`
+	// The most memory that they held on one node.
+	PeakBytes float64 `protobuf:"fixed64,2,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	// The run had more than one node, so its source may have seen only the first.
+	SeveralNodes  bool `protobuf:"varint,3,opt,name=several_nodes,json=severalNodes,proto3" json:"several_nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunUse) Reset() {
+	*x = RunUse{}
+	mi := &file_karasu_v1_production_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunUse) ProtoMessage() {}
+
+func (x *RunUse) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_production_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunUse.ProtoReflect.Descriptor instead.
+func (*RunUse) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_production_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RunUse) GetCpuSeconds() float64 {
+	if x != nil {
+		return x.CpuSeconds
+	}
+	return 0
+}
+
+func (x *RunUse) GetPeakBytes() float64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *RunUse) GetSeveralNodes() bool {
+	if x != nil {
+		return x.SeveralNodes
+	}
+	return false
+}
+
+// RequestAdvice is the memory, the time and the cores that a Slurm job should ask for. Karasu does not apply it. 0 is unknown.
 type RequestAdvice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The highest measured peak, and the advised --mem. Both are for one node.
@@ -357,14 +446,16 @@ type RequestAdvice struct {
 	// The advice with its evidence and its condition.
 	Text string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	// The job has run out of memory or time or is growing close to that, or the advice clearly raises or at least halves a request.
-	Notable       bool `protobuf:"varint,5,opt,name=notable,proto3" json:"notable,omitempty"`
+	Notable bool `protobuf:"varint,5,opt,name=notable,proto3" json:"notable,omitempty"`
+	// The advised number of CPUs, if the job leaves most of its own idle.
+	Cpus          *uint32 `protobuf:"varint,6,opt,name=cpus,proto3,oneof" json:"cpus,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RequestAdvice) Reset() {
 	*x = RequestAdvice{}
-	mi := &file_karasu_v1_production_proto_msgTypes[2]
+	mi := &file_karasu_v1_production_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -376,7 +467,7 @@ func (x *RequestAdvice) String() string {
 func (*RequestAdvice) ProtoMessage() {}
 
 func (x *RequestAdvice) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_production_proto_msgTypes[2]
+	mi := &file_karasu_v1_production_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -389,7 +480,7 @@ func (x *RequestAdvice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestAdvice.ProtoReflect.Descriptor instead.
 func (*RequestAdvice) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_production_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_production_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RequestAdvice) GetPeakMib() uint32 {
@@ -427,6 +518,13 @@ func (x *RequestAdvice) GetNotable() bool {
 	return false
 }
 
+func (x *RequestAdvice) GetCpus() uint32 {
+	if x != nil && x.Cpus != nil {
+		return *x.Cpus
+	}
+	return 0
+}
+
 var File_karasu_v1_production_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_production_proto_rawDesc = "" +
@@ -439,7 +537,7 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\tobjection\x18\x04 \x01(\tR\tobjection\x12\x1c\n" +
 	"\toverrides\x18\x05 \x01(\bR\toverrides\x12$\n" +
 	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\x12&\n" +
-	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\xca\x04\n" +
+	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\x95\x05\n" +
 	"\rResourceUsage\x12.\n" +
 	"\x06ending\x18\x01 \x01(\x0e2\x16.karasu.v1.UsageEndingR\x06ending\x12\x19\n" +
 	"\bpeak_mib\x18\x02 \x01(\rR\apeakMib\x12\x1f\n" +
@@ -459,14 +557,26 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\vmax_seconds\x18\r \x01(\rR\n" +
 	"maxSeconds\x12,\n" +
 	"\x12largest_script_mib\x18\x0e \x01(\rR\x10largestScriptMib\x124\n" +
-	"\x16largest_script_seconds\x18\x0f \x01(\rR\x14largestScriptSeconds\"\x9a\x01\n" +
+	"\x16largest_script_seconds\x18\x0f \x01(\rR\x14largestScriptSeconds\x12\x1f\n" +
+	"\vcpu_seconds\x18\x10 \x01(\x01R\n" +
+	"cpuSeconds\x12\x12\n" +
+	"\x04cpus\x18\x11 \x01(\rR\x04cpus\x12\x14\n" +
+	"\x05tasks\x18\x12 \x01(\rR\x05tasks\"m\n" +
+	"\x06RunUse\x12\x1f\n" +
+	"\vcpu_seconds\x18\x01 \x01(\x01R\n" +
+	"cpuSeconds\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x02 \x01(\x01R\tpeakBytes\x12#\n" +
+	"\rseveral_nodes\x18\x03 \x01(\bR\fseveralNodes\"\xbc\x01\n" +
 	"\rRequestAdvice\x12\x19\n" +
 	"\bpeak_mib\x18\x01 \x01(\rR\apeakMib\x12\x1d\n" +
 	"\n" +
 	"memory_mib\x18\x02 \x01(\rR\tmemoryMib\x12!\n" +
 	"\ftime_seconds\x18\x03 \x01(\rR\vtimeSeconds\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x18\n" +
-	"\anotable\x18\x05 \x01(\bR\anotable*\x9c\x01\n" +
+	"\anotable\x18\x05 \x01(\bR\anotable\x12\x17\n" +
+	"\x04cpus\x18\x06 \x01(\rH\x00R\x04cpus\x88\x01\x01B\a\n" +
+	"\x05_cpus*\x9c\x01\n" +
 	"\vUsageEnding\x12\x1c\n" +
 	"\x18USAGE_ENDING_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16USAGE_ENDING_COMPLETED\x10\x01\x12\x1e\n" +
@@ -487,12 +597,13 @@ func file_karasu_v1_production_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_production_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_karasu_v1_production_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_karasu_v1_production_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_karasu_v1_production_proto_goTypes = []any{
 	(UsageEnding)(0),       // 0: karasu.v1.UsageEnding
 	(*ProductionSize)(nil), // 1: karasu.v1.ProductionSize
 	(*ResourceUsage)(nil),  // 2: karasu.v1.ResourceUsage
-	(*RequestAdvice)(nil),  // 3: karasu.v1.RequestAdvice
+	(*RunUse)(nil),         // 3: karasu.v1.RunUse
+	(*RequestAdvice)(nil),  // 4: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_production_proto_depIdxs = []int32{
 	0, // 0: karasu.v1.ResourceUsage.ending:type_name -> karasu.v1.UsageEnding
@@ -508,13 +619,14 @@ func file_karasu_v1_production_proto_init() {
 	if File_karasu_v1_production_proto != nil {
 		return
 	}
+	file_karasu_v1_production_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_production_proto_rawDesc), len(file_karasu_v1_production_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -270,8 +270,11 @@ type ScalingSize struct {
 	// What the program's pooled model expects without this job's runs. Absent without peers' jobs.
 	PeersSpeedUp *float64 `protobuf:"fixed64,7,opt,name=peers_speed_up,json=peersSpeedUp,proto3,oneof" json:"peers_speed_up,omitempty"`
 	// As in Prediction.
-	BillingHours  *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
-	GpuHours      *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	BillingHours *float64 `protobuf:"fixed64,160,opt,name=billing_hours,json=billingHours,proto3,oneof" json:"billing_hours,omitempty"`
+	GpuHours     *float64 `protobuf:"fixed64,161,opt,name=gpu_hours,json=gpuHours,proto3,oneof" json:"gpu_hours,omitempty"`
+	// The median number of cores that its runs kept busy, and their highest memory on one node. Absent if unknown.
+	BusyCores     *float64 `protobuf:"fixed64,8,opt,name=busy_cores,json=busyCores,proto3,oneof" json:"busy_cores,omitempty"`
+	PeakBytes     *float64 `protobuf:"fixed64,9,opt,name=peak_bytes,json=peakBytes,proto3,oneof" json:"peak_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +372,20 @@ func (x *ScalingSize) GetGpuHours() float64 {
 	return 0
 }
 
+func (x *ScalingSize) GetBusyCores() float64 {
+	if x != nil && x.BusyCores != nil {
+		return *x.BusyCores
+	}
+	return 0
+}
+
+func (x *ScalingSize) GetPeakBytes() float64 {
+	if x != nil && x.PeakBytes != nil {
+		return *x.PeakBytes
+	}
+	return 0
+}
+
 var File_karasu_v1_scaling_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_scaling_proto_rawDesc = "" +
@@ -397,7 +414,7 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	" \x01(\x01R\n" +
 	"efficiency\x12%\n" +
 	"\x0emin_efficiency\x18\v \x01(\x01R\rminEfficiency\x12(\n" +
-	"\x10input_is_rounded\x18\f \x01(\bR\x0einputIsRounded\"\xe6\x02\n" +
+	"\x10input_is_rounded\x18\f \x01(\bR\x0einputIsRounded\"\xcc\x03\n" +
 	"\vScalingSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12'\n" +
@@ -410,11 +427,17 @@ const file_karasu_v1_scaling_proto_rawDesc = "" +
 	"efficiency\x12)\n" +
 	"\x0epeers_speed_up\x18\a \x01(\x01H\x00R\fpeersSpeedUp\x88\x01\x01\x12)\n" +
 	"\rbilling_hours\x18\xa0\x01 \x01(\x01H\x01R\fbillingHours\x88\x01\x01\x12!\n" +
-	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01B\x11\n" +
+	"\tgpu_hours\x18\xa1\x01 \x01(\x01H\x02R\bgpuHours\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"busy_cores\x18\b \x01(\x01H\x03R\tbusyCores\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"peak_bytes\x18\t \x01(\x01H\x04R\tpeakBytes\x88\x01\x01B\x11\n" +
 	"\x0f_peers_speed_upB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hoursB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
+	"_gpu_hoursB\r\n" +
+	"\v_busy_coresB\r\n" +
+	"\v_peak_bytesB;Z9github.com/karasu-project/karasu/proto/karasu/v1;karasuv1b\x06proto3"
 
 var (
 	file_karasu_v1_scaling_proto_rawDescOnce sync.Once

@@ -460,7 +460,7 @@ type TrialTerms struct {
 	Baseline *Configuration `protobuf:"bytes,10,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	// A study must try the script's own size before it concludes on a smaller one.
 	MeasuresOwnSize bool `protobuf:"varint,60,opt,name=measures_own_size,json=measuresOwnSize,proto3" json:"measures_own_size,omitempty"`
-	// An untried size that must be next, because it shows whether the job's errors depend on its size.
+	// An untried size that must be next, because it shows what the job's errors or its short runtime mean.
 	ControlSize *Configuration `protobuf:"bytes,61,opt,name=control_size,json=controlSize,proto3" json:"control_size,omitempty"`
 	// The hash of the command and its scripts if the job's earlier trials ran another, of at most 128 bytes.
 	ChangedCommand string          `protobuf:"bytes,80,opt,name=changed_command,json=changedCommand,proto3" json:"changed_command,omitempty"`

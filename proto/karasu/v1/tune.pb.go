@@ -864,6 +864,7 @@ type FinishRunRequest struct {
 	Shortage Shortage `protobuf:"varint,170,opt,name=shortage,proto3,enum=karasu.v1.Shortage" json:"shortage,omitempty"`
 	// The billing that Slurm has recorded for the job, or 0 if it has none. Absent unless the run was a Slurm job.
 	BillingRate   *float64 `protobuf:"fixed64,190,opt,name=billing_rate,json=billingRate,proto3,oneof" json:"billing_rate,omitempty"`
+	Use           *RunUse  `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1071,6 +1072,13 @@ func (x *FinishRunRequest) GetBillingRate() float64 {
 		return *x.BillingRate
 	}
 	return 0
+}
+
+func (x *FinishRunRequest) GetUse() *RunUse {
+	if x != nil {
+		return x.Use
+	}
+	return nil
 }
 
 type FinishRunResponse struct {
@@ -1900,6 +1908,7 @@ type TunedRun struct {
 	// Slurm's billing for the run, and what it would then have been on the baseline. Absent is unknown. They are never revised.
 	BillingRate         *float64 `protobuf:"fixed64,191,opt,name=billing_rate,json=billingRate,proto3,oneof" json:"billing_rate,omitempty"`
 	BaselineBillingRate *float64 `protobuf:"fixed64,192,opt,name=baseline_billing_rate,json=baselineBillingRate,proto3,oneof" json:"baseline_billing_rate,omitempty"`
+	Use                 *RunUse  `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -2312,6 +2321,13 @@ func (x *TunedRun) GetBaselineBillingRate() float64 {
 	return 0
 }
 
+func (x *TunedRun) GetUse() *RunUse {
+	if x != nil {
+		return x.Use
+	}
+	return nil
+}
+
 // RunCost compares one run with the baseline.
 type RunCost struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2551,7 +2567,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\v\n" +
-	"\t_slowdown\"\x8b\b\n" +
+	"\t_slowdown\"\xb1\b\n" +
 	"\x10FinishRunRequest\x12,\n" +
 	"\x03run\x18\x01 \x01(\v2\x1a.karasu.v1.BeginRunRequestR\x03run\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12,\n" +
@@ -2582,7 +2598,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12\x1a\n" +
 	"\bgpu_node\x18\x8c\x01 \x01(\tR\agpuNode\x120\n" +
 	"\bshortage\x18\xaa\x01 \x01(\x0e2\x13.karasu.v1.ShortageR\bshortage\x12'\n" +
-	"\fbilling_rate\x18\xbe\x01 \x01(\x01H\x00R\vbillingRate\x88\x01\x01B\x0f\n" +
+	"\fbilling_rate\x18\xbe\x01 \x01(\x01H\x00R\vbillingRate\x88\x01\x01\x12$\n" +
+	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03useB\x0f\n" +
 	"\r_billing_rate\"\xc5\x01\n" +
 	"\x11FinishRunResponse\x12/\n" +
 	"\x06tuning\x18\x01 \x01(\v2\x17.karasu.v1.TuningStatusR\x06tuning\x12\x1c\n" +
@@ -2646,7 +2663,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rfollows_study\x18< \x01(\bR\ffollowsStudy\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
 	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\x122\n" +
-	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\x9a\x11\n" +
+	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\xc0\x11\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
@@ -2711,7 +2728,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\x05usage\x18n \x01(\v2\x18.karasu.v1.ResourceUsageR\x05usage\x12)\n" +
 	"\x05hours\x18\xbe\x01 \x01(\v2\x12.karasu.v1.RunCostR\x05hours\x12'\n" +
 	"\fbilling_rate\x18\xbf\x01 \x01(\x01H\x03R\vbillingRate\x88\x01\x01\x128\n" +
-	"\x15baseline_billing_rate\x18\xc0\x01 \x01(\x01H\x04R\x13baselineBillingRate\x88\x01\x01\x1a9\n" +
+	"\x15baseline_billing_rate\x18\xc0\x01 \x01(\x01H\x04R\x13baselineBillingRate\x88\x01\x01\x12$\n" +
+	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03use\x1a9\n" +
 	"\vMemoryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\v\n" +
@@ -2803,10 +2821,11 @@ var file_karasu_v1_tune_proto_goTypes = []any{
 	(*Execution)(nil),            // 26: karasu.v1.Execution
 	(Timing)(0),                  // 27: karasu.v1.Timing
 	(*ResourceUsage)(nil),        // 28: karasu.v1.ResourceUsage
-	(*RealisedSavings)(nil),      // 29: karasu.v1.RealisedSavings
-	(*RuledOut)(nil),             // 30: karasu.v1.RuledOut
-	(*PeerOutcomes)(nil),         // 31: karasu.v1.PeerOutcomes
-	(*RequestAdvice)(nil),        // 32: karasu.v1.RequestAdvice
+	(*RunUse)(nil),               // 29: karasu.v1.RunUse
+	(*RealisedSavings)(nil),      // 30: karasu.v1.RealisedSavings
+	(*RuledOut)(nil),             // 31: karasu.v1.RuledOut
+	(*PeerOutcomes)(nil),         // 32: karasu.v1.PeerOutcomes
+	(*RequestAdvice)(nil),        // 33: karasu.v1.RequestAdvice
 }
 var file_karasu_v1_tune_proto_depIdxs = []int32{
 	21, // 0: karasu.v1.BeginRunRequest.baseline:type_name -> karasu.v1.Configuration
@@ -2830,52 +2849,54 @@ var file_karasu_v1_tune_proto_depIdxs = []int32{
 	27, // 18: karasu.v1.FinishRunRequest.timing:type_name -> karasu.v1.Timing
 	28, // 19: karasu.v1.FinishRunRequest.usage:type_name -> karasu.v1.ResourceUsage
 	1,  // 20: karasu.v1.FinishRunRequest.shortage:type_name -> karasu.v1.Shortage
-	15, // 21: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
-	16, // 22: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
-	21, // 23: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
-	15, // 24: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
-	29, // 25: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
-	15, // 26: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 27: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
-	14, // 28: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
-	15, // 29: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
-	21, // 30: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
-	21, // 31: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
-	21, // 32: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
-	21, // 33: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
-	14, // 34: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
-	29, // 35: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
-	16, // 36: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
-	21, // 37: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
-	24, // 38: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
-	30, // 39: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
-	25, // 40: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
-	31, // 41: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
-	32, // 42: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
-	21, // 43: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
-	0,  // 44: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
-	20, // 45: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
-	22, // 46: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
-	18, // 47: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
-	27, // 48: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
-	25, // 49: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
-	28, // 50: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
-	17, // 51: karasu.v1.TunedRun.hours:type_name -> karasu.v1.RunCost
-	3,  // 52: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
-	6,  // 53: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
-	8,  // 54: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
-	10, // 55: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
-	12, // 56: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
-	5,  // 57: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
-	7,  // 58: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
-	9,  // 59: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
-	11, // 60: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
-	13, // 61: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
-	57, // [57:62] is the sub-list for method output_type
-	52, // [52:57] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	29, // 21: karasu.v1.FinishRunRequest.use:type_name -> karasu.v1.RunUse
+	15, // 22: karasu.v1.FinishRunResponse.tuning:type_name -> karasu.v1.TuningStatus
+	16, // 23: karasu.v1.FinishRunResponse.run:type_name -> karasu.v1.TunedRun
+	21, // 24: karasu.v1.FinishRunResponse.better_size:type_name -> karasu.v1.Configuration
+	15, // 25: karasu.v1.ListTuningsResponse.tunings:type_name -> karasu.v1.TuningStatus
+	30, // 26: karasu.v1.ListTuningsResponse.total:type_name -> karasu.v1.RealisedSavings
+	15, // 27: karasu.v1.GetTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 28: karasu.v1.UpdateTuningRequest.pin:type_name -> karasu.v1.Configuration
+	14, // 29: karasu.v1.UpdateTuningRequest.bounds:type_name -> karasu.v1.TuningBounds
+	15, // 30: karasu.v1.UpdateTuningResponse.tuning:type_name -> karasu.v1.TuningStatus
+	21, // 31: karasu.v1.TuningStatus.baseline:type_name -> karasu.v1.Configuration
+	21, // 32: karasu.v1.TuningStatus.last_good:type_name -> karasu.v1.Configuration
+	21, // 33: karasu.v1.TuningStatus.next:type_name -> karasu.v1.Configuration
+	21, // 34: karasu.v1.TuningStatus.pin:type_name -> karasu.v1.Configuration
+	14, // 35: karasu.v1.TuningStatus.bounds:type_name -> karasu.v1.TuningBounds
+	30, // 36: karasu.v1.TuningStatus.savings:type_name -> karasu.v1.RealisedSavings
+	16, // 37: karasu.v1.TuningStatus.history:type_name -> karasu.v1.TunedRun
+	21, // 38: karasu.v1.TuningStatus.off_peak:type_name -> karasu.v1.Configuration
+	24, // 39: karasu.v1.TuningStatus.backtest:type_name -> karasu.v1.Backtest
+	31, // 40: karasu.v1.TuningStatus.ruled_out:type_name -> karasu.v1.RuledOut
+	25, // 41: karasu.v1.TuningStatus.peers:type_name -> karasu.v1.PeerEffect
+	32, // 42: karasu.v1.TuningStatus.peer_outcomes:type_name -> karasu.v1.PeerOutcomes
+	33, // 43: karasu.v1.TuningStatus.request:type_name -> karasu.v1.RequestAdvice
+	21, // 44: karasu.v1.TunedRun.configuration:type_name -> karasu.v1.Configuration
+	0,  // 45: karasu.v1.TunedRun.result:type_name -> karasu.v1.RunResult
+	20, // 46: karasu.v1.TunedRun.memory:type_name -> karasu.v1.TunedRun.MemoryEntry
+	22, // 47: karasu.v1.TunedRun.pricing:type_name -> karasu.v1.Pricing
+	18, // 48: karasu.v1.TunedRun.expected:type_name -> karasu.v1.RunExpectation
+	27, // 49: karasu.v1.TunedRun.timing:type_name -> karasu.v1.Timing
+	25, // 50: karasu.v1.TunedRun.peers:type_name -> karasu.v1.PeerEffect
+	28, // 51: karasu.v1.TunedRun.usage:type_name -> karasu.v1.ResourceUsage
+	17, // 52: karasu.v1.TunedRun.hours:type_name -> karasu.v1.RunCost
+	29, // 53: karasu.v1.TunedRun.use:type_name -> karasu.v1.RunUse
+	3,  // 54: karasu.v1.TuneService.BeginRun:input_type -> karasu.v1.BeginRunRequest
+	6,  // 55: karasu.v1.TuneService.FinishRun:input_type -> karasu.v1.FinishRunRequest
+	8,  // 56: karasu.v1.TuneService.ListTunings:input_type -> karasu.v1.ListTuningsRequest
+	10, // 57: karasu.v1.TuneService.GetTuning:input_type -> karasu.v1.GetTuningRequest
+	12, // 58: karasu.v1.TuneService.UpdateTuning:input_type -> karasu.v1.UpdateTuningRequest
+	5,  // 59: karasu.v1.TuneService.BeginRun:output_type -> karasu.v1.BeginRunResponse
+	7,  // 60: karasu.v1.TuneService.FinishRun:output_type -> karasu.v1.FinishRunResponse
+	9,  // 61: karasu.v1.TuneService.ListTunings:output_type -> karasu.v1.ListTuningsResponse
+	11, // 62: karasu.v1.TuneService.GetTuning:output_type -> karasu.v1.GetTuningResponse
+	13, // 63: karasu.v1.TuneService.UpdateTuning:output_type -> karasu.v1.UpdateTuningResponse
+	59, // [59:64] is the sub-list for method output_type
+	54, // [54:59] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_tune_proto_init() }

@@ -16,6 +16,7 @@ func Merge(stored, row model.Run, replace bool, machines *catalog.Catalog) (merg
 	merged.Allocation = joined(stored.Allocation, row.Allocation)
 	merged.GPUModel, merged.TimeLimitSeconds = cmp.Or(stored.GPUModel, row.GPUModel), cmp.Or(stored.TimeLimitSeconds, row.TimeLimitSeconds)
 	merged.LackedMemory = stored.LackedMemory || row.LackedMemory && stored.Outcome == model.Failed
+	merged.Use = stored.Use.Or(row.Use)
 	if row.Timing.Partial() && stored.Timing != model.TimingRestarted {
 		merged.Timing = row.Timing
 	}
@@ -91,7 +92,7 @@ func hasOtherWork(stored, row model.Workload) bool {
 // corrected returns a run with the result, the work and the allocation of its row.
 func corrected(r, row model.Run) model.Run {
 	r.RuntimeSeconds, r.Outcome, r.LackedMemory, r.GPUModel = row.RuntimeSeconds, row.Outcome, row.LackedMemory, row.GPUModel
-	r.TimeLimitSeconds = cmp.Or(row.TimeLimitSeconds, r.TimeLimitSeconds)
+	r.TimeLimitSeconds, r.Use = cmp.Or(row.TimeLimitSeconds, r.TimeLimitSeconds), row.Use.Or(r.Use)
 	if !row.Start.IsZero() {
 		r.Start = row.Start
 	}

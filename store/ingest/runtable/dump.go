@@ -165,6 +165,7 @@ func (p *plan) gotNoResources(record []string, r model.Run) bool {
 // completeFromDump adds to the run of a valid row what its steps and its GPUs show.
 func (t *Table) completeFromDump(p *plan, record []string, place int, r *model.Run) {
 	a := &r.Allocation
+	r.Use = r.Use.Or(t.useInDump(p, record, place, *a))
 	a.Steps = max(a.Steps, t.steps.endings[place])
 	if r.Outcome != model.OK && stepFailure.MatchString(value(record, p.dump.stepsExit)) {
 		a.Steps = model.StepFailed

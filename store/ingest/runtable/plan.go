@@ -61,6 +61,9 @@ func Columns() []Column {
 		Column{"job_retracted", false, "true if the job must not be published"},
 		Column{"run_timing", false, "restarted, ambiguous or clock-gap if the runtime may not cover the whole run; stated or unstated for a trial of search run"},
 		Column{timeLimitColumn, false, "the time limit that the run had in Slurm, in seconds"},
+		Column{cpuColumn, false, "the CPU time of all of the run's processes, in seconds"},
+		Column{peakColumn, false, "the most memory that they held on one node, in bytes"},
+		Column{severalNodesColumn, false, "true if those figures are of a run on more than one node"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
 		Column{"run_allocation", false, "the nodes, CPUs and GPUs from which the run's size is derived, as karasu export writes them"},
@@ -301,8 +304,8 @@ func (p *plan) place(names []string, given map[string]string, m *Mapping, isExcl
 		if len(uses) == 0 && documented(name) && !isExcluded(name) {
 			uses = []string{name}
 		}
-		isLimit := name == sacctLimitKey && isSacctHeader(names)
-		if len(uses) == 0 && !argument && !isLimit && !asked[name] && name != "" && !slices.Contains(m.Ignored, name) {
+		isRead := isReadOfSacct(name) && isSacctHeader(names)
+		if len(uses) == 0 && !argument && !isRead && !asked[name] && name != "" && !slices.Contains(m.Ignored, name) {
 			p.ignored = append(p.ignored, name)
 		}
 		for _, ours := range uses {

@@ -172,6 +172,9 @@ func (p *plan) provenance(record []string, r *model.Run) (err error) {
 	if r.TimeLimitSeconds, err = p.timeLimit(record); err != nil {
 		return field(timeLimitColumn, err)
 	}
+	if r.Use, err = p.exportedUse(record); err != nil {
+		return err
+	}
 	if s := p.get(record, "held_share"); !units.IsNull(s) {
 		if r.HeldShare, err = p.share(s, "held_share"); err != nil {
 			return err

@@ -38,6 +38,8 @@ type stepEndings struct {
 	// endings has what the steps show of each job that has an unsuccessful one, by its place. changed counts the new states.
 	endings map[int]model.StepEnding
 	changed int
+	// peaks has the highest [plan.peakOfStep] of each job that has one.
+	peaks map[int]float64
 }
 
 // withStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
@@ -48,7 +50,7 @@ func (t *Table) withStepEndings(p *plan, source *sample) *sample {
 	if !mayListSteps || !stepsDecideOutcome {
 		return source
 	}
-	t.steps = stepEndings{source: source.next, plan: p, idAt: p.jobIDAt(), stateAt: stateAt, endings: map[int]model.StepEnding{}}
+	t.steps = stepEndings{source: source.next, plan: p, idAt: p.jobIDAt(), stateAt: stateAt, endings: map[int]model.StepEnding{}, peaks: map[int]float64{}}
 	return readSample(t.steps.next, len(source.rows))
 }
 
@@ -86,6 +88,9 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 		step, isItsStep := strings.CutPrefix(value(row.record, s.idAt), id+".")
 		if !isItsStep {
 			break
+		}
+		if peak := s.plan.peakOfStep(row.record); peak > s.peaks[job.place] {
+			s.peaks[job.place] = peak
 		}
 		// The step extern holds what others have started on the job's nodes, so it can only explain a failure.
 		isExternOfCompletedJob := step == "extern" && own == "COMPLETED"

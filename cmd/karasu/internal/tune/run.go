@@ -156,7 +156,7 @@ func (c RunCmd) job(a *cmdutil.App) *wrapper.Job {
 			BudgetRuns: *cmp.Or(c.BudgetRuns, new(float64)), BudgetUsd: *cmp.Or(c.BudgetUSD, new(float64)),
 			Infrastructure: c.Infrastructure, Framework: c.Framework, Algorithm: c.Algorithm, VaryMachineType: c.VaryMachineType, TuneMemory: c.TuneMemory,
 		},
-		Command: c.Command, Detached: c.Detached, Rerun: c.Rerun, Timeout: c.DaemonTimeout, Spool: a.Spool(),
+		Command: c.Command, Detached: c.Detached, Rerun: c.Rerun, OwnsProcess: true, Timeout: c.DaemonTimeout, Spool: a.Spool(),
 		Stdin: a.Stdin, Stdout: a.Stdout, Stderr: a.Stderr, Getenv: a.Getenv,
 		Note: func(format string, args ...any) { a.Note("%s", cmdutil.OneLine(fmt.Sprintf(format, args...))) },
 	}
