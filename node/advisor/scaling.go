@@ -129,6 +129,7 @@ func (ev *evaluation) ownScaling(curve scalingCurve, chosen model.Configuration)
 	}
 	out := curve.message(ev.levelKnown())
 	ev.addHours(out)
+	ev.addUse(out)
 	out.MinEfficiency, out.ChosenNodes = ev.goal.MinEfficiency, uint32(chosen.ScaleOut)
 	return out
 }
@@ -208,6 +209,7 @@ func (a *Advisor) sweepScaling(ctx context.Context, f *predictions, chosen *kara
 	out := curve.message(true)
 	if f.job != nil {
 		f.job.addHours(out)
+		f.job.addUse(out)
 	}
 	out.ChosenNodes = chosen.GetNodes()
 	if f.target.GetSolo() {

@@ -144,7 +144,7 @@ func (t *evidence) studyForecasts(p *search.Problem) ([]search.Prediction, error
 			q.LowSeconds, q.HighSeconds = factor*q.LowSeconds, factor*q.HighSeconds
 		}
 	}
-	return forecasts, nil
+	return t.withoutIdleGain(p, forecasts), nil
 }
 
 // studyTrial chooses the next run of a study.

@@ -1,10 +1,12 @@
 package advisor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model/failure"
+	"github.com/karasu-project/karasu/node/advisor/study"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -48,6 +50,36 @@ func (t *evidence) unmeasuredSides(p *search.Problem, incumbent int) (sides [][]
 	return sides
 }
 
+// clearGain is how many times as fast as the best size an untried one must be able to be, in order to be worth a trial.
+const clearGain = 1.25
+
+// hiddenPeak returns the untried candidates below the best one that would clearly beat it, if the job scaled linearly up to them
+// from the nearest smaller run. On a processor with slow cores, a program peaks on the fast ones, collapses, and then recovers a little.
+// The most promising comes last, as on a side of [evidence.unmeasuredSides].
+func (t *evidence) hiddenPeak(p *search.Problem, incumbent int) (candidates []int) {
+	if !t.seeksFastestRanks() || incumbent < 0 {
+		return nil
+	}
+	best := p.Candidates[incumbent].Configuration
+	var below study.Size
+	ideal := map[int]float64{}
+	for i := range p.Candidates[:incumbent] { // the candidates of a machine type are sorted by size
+		c := p.Candidates[i].Configuration
+		switch size := t.measuredOn(c); {
+		case c.MachineType != best.MachineType:
+		case size.Runs > 0:
+			below = size
+		case below.Runs > 0 && !t.has(c):
+			ideal[i] = below.Seconds * float64(below.Nodes) / float64(c.ScaleOut)
+			if clearGain*ideal[i] < t.measuredOn(best).Seconds {
+				candidates = append(candidates, i)
+			}
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b int) int { return cmp.Compare(ideal[b], ideal[a]) })
+	return candidates
+}
+
 // orNeighbour replaces a search's stop by a trial on an unmeasured side. It takes the furthest size there, whose
 // difference from the best one is the least likely to be noise.
 func (t *evidence) orNeighbour(advised policy.Trial, p *search.Problem, stated *search.Evaluation) policy.Trial {
@@ -55,7 +87,7 @@ func (t *evidence) orNeighbour(advised policy.Trial, p *search.Problem, stated *
 	if !wouldStop || t.advising() || !t.capabilities().JobModel { // the papers' methods keep their own stop rules
 		return advised
 	}
-	for _, side := range t.unmeasuredSides(p, stated.Incumbent) {
+	for _, side := range append(t.unmeasuredSides(p, stated.Incumbent), t.hiddenPeak(p, stated.Incumbent)) {
 		open := t.openTrials(p)
 		for _, i := range slices.Backward(side) {
 			c := &p.Candidates[i]

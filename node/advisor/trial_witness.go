@@ -44,7 +44,7 @@ func (ev *evaluation) runtimes() (r runtimes) {
 		default:
 		}
 	}
-	if len(completed) == 0 {
+	if isExplained := ev.fixedBusyCores() > 0; isExplained || len(completed) == 0 {
 		return runtimes{}
 	}
 	for i := range r.points {

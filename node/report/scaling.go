@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -53,7 +55,7 @@ func MeasuredPoints(s *karasuv1.Scaling) []*karasuv1.ScalingSize {
 func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.ScalingSize) {
 	unit := hoursColumn(points)
 	column := ObjectiveColumn(string(unit))
-	t := NewTable("SIZE", ">RUNS", ">RUNTIME", ">"+column, ">SPEED-UP", ">EFFICIENCY", ">PEERS", "")
+	t := NewTable("SIZE", ">RUNS", ">RUNTIME", ">"+column, ">SPEED-UP", ">EFFICIENCY", ">BUSY CORES", ">MEMORY", ">PEERS", "")
 	for _, p := range points {
 		runs, hours, peers, mark := "forecast", Optional(unit.Of(p), CoreHours), Unknown, ""
 		if p.GetRuns() > 0 {
@@ -65,14 +67,21 @@ func PrintScaling(w *bytes.Buffer, s *karasuv1.Scaling, points []*karasuv1.Scali
 		if p.GetNodes() == s.GetChosenNodes() {
 			mark = "<"
 		}
-		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), hours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()), peers, mark)
+		t.Add(nameOfPoint(s, p), runs, Seconds(p.GetRuntimeSeconds()), hours, fmt.Sprintf("%.2f", p.GetSpeedUp()), Efficiency(p.GetEfficiency(), s.GetMinEfficiency()),
+			Optional(p.BusyCores, BusyCores), Optional(p.PeakBytes, Memory), peers, mark)
 	}
-	t.HideUnknown("RUNTIME", column, "PEERS").Print(w, "")
+	t.HideUnknown("RUNTIME", column, "BUSY CORES", "MEMORY", "PEERS").Print(w, "")
 	if n := s.GetPeerOrganisations(); n > 0 {
 		fmt.Fprintf(w, "PEERS is the efficiency that the program's other jobs suggest, including those of %s.\n", Counted(n, "other organisation"))
 	}
 	PrintMeasuredCurves(w, s.GetMeasuredCurves())
 }
+
+// BusyCores formats a mean number of busy cores.
+func BusyCores(cores float64) string { return fmt.Sprintf("%.1f", cores) }
+
+// Memory formats a measured amount of memory in binary units, as schedulers count it.
+func Memory(bytes float64) string { return humanize.IBytes(uint64(bytes)) }
 
 // PeersEfficiency returns the parallel efficiency of a point's speed-up according to peers.
 func PeersEfficiency(s *karasuv1.Scaling, p *karasuv1.ScalingSize) float64 {

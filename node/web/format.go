@@ -22,6 +22,7 @@ import (
 func formats() template.FuncMap {
 	return template.FuncMap{
 		"doubts": report.DescribeDoubts, "warmStart": report.WarmStart, "age": studyAge,
+		"busyCores": report.BusyCores, "memory": report.Memory,
 		"clean": report.Clean, "dash": report.Dash, "input": report.PublishedInput, "metrics": report.Metrics, "listed": report.Listed,
 		"number": report.Number, "counted": report.Counted[uint32], "count": report.Counted[int], "figure": report.Figure,
 		"seconds": duration, "bytes": report.Size, "percent": report.Percent, "fraction": report.Fraction,

@@ -33,6 +33,9 @@ func (a *Assessment) Option(c model.Configuration) Option {
 // Held is [Option.Workers], which rarely needs a forecast.
 func (a *Assessment) Held(c model.Configuration) float64 { return a.forecasts.Held(c) }
 
+// IdleFloor is [forecast.Forecaster.IdleFloor].
+func (a *Assessment) IdleFloor(c model.Configuration) float64 { return a.forecasts.IdleFloor(c) }
+
 // Objection returns the first objection among the rules of some classes, or nil.
 func (o Option) Objection(classes ...rules.Class) *rules.Objection {
 	if found := o.of.rules.Check(o.Configuration, classes...); found != nil {

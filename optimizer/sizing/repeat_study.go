@@ -12,7 +12,7 @@ import (
 )
 
 // Two kinds of a study's trials have other conditions than the rest. The first one may fill a cache or build an
-// index, and parallel ones may crash on each other's files. Only a study repeats them, but the verdict after a
+// index, and parallel ones may crash on each other's files. Not every search repeats them, but the verdict after a
 // repeat does not depend on the goal, because the runs outlast their search.
 
 // SlowFirstTrial returns a job's first trial if it makes another size more than 100% efficient, and else nil.

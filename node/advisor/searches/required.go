@@ -9,7 +9,7 @@ import (
 
 // The reasons for a trial that is required whatever the models advise.
 const (
-	controlReason   = "the next trial shows whether the job's errors depend on its size"
+	controlReason   = "the next trial shows how the job's behaviour depends on its size"
 	allFailedReason = "every trial has failed, so the script's own size is next"
 	baselineReason  = "every trial has failed, so the baseline is next"
 	shrinkReason    = "the script's own size is measured before the job gets a smaller one"

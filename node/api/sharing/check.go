@@ -101,6 +101,13 @@ func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (
 	trials := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return !r.Trial })
 	verdicts, err := c.judge.Verdicts(ctx, trials)
 	for i, why := range verdicts {
+		if why != history.TooSlow && why != history.Disturbed {
+			continue
+		}
+		if first := doubt.OfFirstTrial(&trials[i], counted); first != nil { // it explains any shape of the curve
+			v.Doubts = append(first, slices.DeleteFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == doubt.SameCores })...)
+			break
+		}
 		if why != history.TooSlow {
 			continue
 		}
@@ -139,6 +146,11 @@ func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
 	if !slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() }) {
 		v.Doubts = append(v.Doubts, slices.DeleteFunc(ofWork, func(d doubt.Doubt) bool { return d.Kind == doubt.EqualRuntimes && c.isOversized(ctx, main) })...)
 	}
+	nodeOf := func(size model.Configuration) model.Resources {
+		node, _, _ := c.lookup(runs[0].Workload.Infrastructure, size.MachineType)
+		return node
+	}
+	v.Doubts = doubt.Explain(v.Doubts, work, doubt.FixedBusyCores(main, nodeOf))
 	v.Sizes = SizeFacts{Tried: spelledSizes(main), Work: work}
 	if len(main) == len(runs) {
 		v.Curve = &measured.Curve

@@ -1,4 +1,4 @@
-// Package usage turns what Slurm has measured of a job into advice on its --mem and --time. Nothing applies that
+// Package usage turns what Slurm has measured of a job into advice on its --mem, its --time and its CPUs. Nothing applies that
 // advice, because the next input may be larger. It does no input or output.
 //
 // Taking the advice must not change what the evidence advises, so the present request does not bound it.
@@ -183,6 +183,10 @@ func Advise(runs []*karasuv1.ResourceUsage) *karasuv1.RequestAdvice {
 		advice.MemoryMib, advice.TimeSeconds = e.memoryMiB(), e.timeSeconds()
 		advice.Notable = e.memory.isNotable(advice.GetMemoryMib()) || e.time.isNotable(advice.GetTimeSeconds())
 		advice.Text = e.describe(advice)
+		if c := adviseCores(runs); c.advised > 0 && advice.GetText() != "" {
+			advice.Cpus, advice.Notable = new(c.advised), true
+			advice.Text += " " + c.describe(e.latest, advice.GetMemoryMib())
+		}
 	case e.memory.highest > 0:
 		advice.Text = fmt.Sprintf("The job used at least %s. Only a whole run can show how much it needs.", describeMiB(e.memory.highest))
 	}

@@ -37,6 +37,10 @@ const (
 	TooFast Kind = "too-fast"
 	// EqualRuntimes are those of a job that takes about as long on several times the cores.
 	EqualRuntimes Kind = "equal-runtimes"
+	// FirstTrial searches have a first trial that did far more work than its repeat.
+	FirstTrial Kind = "first-trial"
+	// SameCores curves are flat, because the job keeps the same cores busy on every size.
+	SameCores Kind = "same-cores"
 	// OneSize curves have one completed size, and several failed ones.
 	OneSize Kind = "one-size"
 	// Unfinished curves have only runs that reached a time limit.
@@ -72,7 +76,7 @@ func (k Kind) Causes() string {
 	switch k {
 	case Flat, EqualRuntimes:
 		return "the program does not use the added resources, as with a fixed number of ranks or threads; it fails early without an exit code; " +
-			"the work grows with the size or ends at a time limit; the values are not runtimes; other work kept the machine busy; or the problem is too small to scale"
+			"the work grows with the size or ends at a time limit; the values are not runtimes; the trials found the output of an earlier one; or the problem is too small to scale"
 	case Rising:
 		return "the program failed early on the smaller size without an exit code, as after running out of memory in a pipe; it did less work there; " +
 			"or the larger size is far too large"
@@ -80,6 +84,8 @@ func (k Kind) Causes() string {
 		return "the program failed early on the fast size without an exit code; it did less work there; or the slow size suits it very badly"
 	case SlowTrial:
 		return "the program failed early on the fast sizes without an exit code; or the slow trial hung"
+	case FirstTrial:
+		return "the later trials found its output or a cache, and production may have to do that work too; or it downloaded or indexed something once"
 	case Superlinear, Jump:
 		return "the program failed early on the larger size without an exit code, as with a fixed decomposition; it resumed a checkpoint; or it did less work"
 	case OneSize:

@@ -4,7 +4,33 @@ import (
 	"fmt"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/optimizer/sizing/params"
 )
+
+// MaxColdStart is how many times as long as its repeat a first trial may take, because it finds nothing in memory.
+const MaxColdStart = params.MaxColdSlowdown
+
+// OfFirstTrial judges a trial that does not count, because it was slower than the runs that do. If it was the job's first, and a
+// repeat was far faster, the repeat may have found most of its work done. The runtimes cannot show which of the two production will have.
+func OfFirstTrial(slow *model.Run, counted []model.Run) []Doubt {
+	var repeat *model.Run
+	for i := range counted {
+		r := &counted[i]
+		if r.Outcome == model.OK && r.Trial && r.Start.Before(slow.Start) {
+			return nil
+		}
+		isRepeat := r.Outcome == model.OK && r.Trial && r.Configuration == slow.Configuration && r.Workload.InputBytes == slow.Workload.InputBytes
+		if isRepeat && (repeat == nil || r.RuntimeSeconds > repeat.RuntimeSeconds) {
+			repeat = r
+		}
+	}
+	hasOtherCause := slow.Outcome != model.OK || slow.Doubts.Has(model.DoubtBusyMachine)
+	if repeat == nil || hasOtherCause || slow.RuntimeSeconds <= MaxColdStart*repeat.RuntimeSeconds {
+		return nil
+	}
+	finding := fmt.Sprintf("the first trial, on %s, took %.1f times as long as its repeat", slow.Configuration, slow.RuntimeSeconds/repeat.RuntimeSeconds)
+	return []Doubt{{Kind: FirstTrial, Finding: finding}}
+}
 
 // minCurveSizes is the number of sizes from which a curve outweighs one trial that contradicts it.
 const minCurveSizes = 3

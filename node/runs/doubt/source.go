@@ -27,8 +27,10 @@ func OfSources(runs []model.Run) (doubts []Doubt) {
 func OfSource(source model.Doubt) Doubt {
 	d := Doubt{Kind: Stated, Finding: source.String(), Source: source}
 	switch source.Reason {
-	case model.DoubtIdleCores, model.DoubtIdlePlateau, model.DoubtUnprovenGPUs:
+	case model.DoubtIdleCores, model.DoubtIdlePlateau, model.DoubtUnprovenGPUs, model.DoubtBusyMachine:
 		d.Kind = Usage
+	case model.DoubtKeptWork:
+		d.Kind = FirstTrial
 	default:
 	}
 	return d
@@ -54,7 +56,7 @@ func (d Doubt) ConcernsOnlyPeers() bool {
 	case model.DoubtMaximumWorkers: // the job's own model knows the share that was held
 		return true
 	default:
-		return d.Kind == Usage || reason.AwaitsConfirmation()
+		return d.Kind == Usage || d.Kind == SameCores || reason.AwaitsConfirmation()
 	}
 }
 

@@ -82,10 +82,12 @@ type Knowledge struct {
 // Forecaster makes the forecasts for one job. It is not safe for concurrent use. Apart from
 // [Forecaster.Basis] and [Forecaster.Held], its methods need a job with a completed run.
 type Forecaster struct {
-	job       *facts.Job
-	memory    memory.Use
-	known     Knowledge
-	anchors   []*anchor
+	job     *facts.Job
+	memory  memory.Use
+	known   Knowledge
+	anchors []*anchor
+	// idle are the anchors that [Forecaster.leavesCoresIdle].
+	idle      []*anchor
 	lateStops []lateStop
 	// stages is nil unless the job's stages can be replayed.
 	stages   *stageModel
@@ -118,6 +120,7 @@ func New(j *facts.Job, use memory.Use, known Knowledge) *Forecaster {
 	f.anchors = calc.Map(j.TriedSizes, f.newAnchor)
 	f.limitStaleAnchors()
 	f.raiseStoppedAnchors()
+	f.idle = calc.Filter(f.anchors, f.leavesCoresIdle)
 	f.stages = newStageModel(j, f.anchors)
 	f.ensemble, f.related = f.newEnsemble()
 	f.lateStops = f.findLateStops()
@@ -147,7 +150,7 @@ func (f *Forecaster) Basis() Source {
 func (f *Forecaster) Of(c model.Configuration) Forecast {
 	out, known := f.forecasts[c]
 	if !known {
-		out = f.withGeneral(c, f.combine(c))
+		out = f.withIdleFloor(c, f.withGeneral(c, f.combine(c)))
 		f.forecasts[c] = out
 	}
 	return out
