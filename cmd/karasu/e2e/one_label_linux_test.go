@@ -4,24 +4,24 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
+	"github.com/karasu-project/karasu/node/base/machine"
 )
 
-// threadedStudy returns a study of a compiled program on this machine. The program states its runtime, so the machine's
-// load does not matter.
+// threadedStudy returns a study of a script that works on this machine. It computes for about as long as the runtime that it
+// states, so the machine's load does not matter.
 func threadedStudy(t *testing.T, job string, flags ...string) []string {
 	t.Helper()
-	awk, err := exec.LookPath("awk")
-	if err != nil || runtime.NumCPU() < 2 {
-		t.Skip("needs awk and two cores")
+	if machine.This().Cores < 2 {
+		t.Skip("needs two cores")
 	}
-	const program = `BEGIN { print 60 + 1200 / ARGV[1] > ENVIRON["KARASU_RUNTIME_FILE"] }`
-	return slices.Concat([]string{"search", "run", "--job", job, "--efficiency", "70%"}, flags, []string{"--", awk, program, "{ranks}"})
+	const script = `while read -r _ _ _ _ _ _ _ _ _ _ _ _ _ user system _ </proc/$$/stat && [ $((user + system)) -lt 15 ]; do :; done
+		echo "0.$((38 / ($1 > 1 ? 2 : 1) + 2))" >"$KARASU_RUNTIME_FILE"`
+	return slices.Concat([]string{"search", "run", "--job", job, "--efficiency", "70%"}, flags, []string{"--", "sh", "-c", script, "sh", "{ranks}"})
 }
 
 // answers runs a command in a terminal in which the user types a line, and returns what it has shown.
@@ -75,7 +75,8 @@ func TestTwoHomesShareAStudyInSevenCommands(t *testing.T) {
 // That release kept a study private that named only its program.
 func TestReleasedStudyWithOneLabelStaysPrivateUntilItIsApproved(t *testing.T) {
 	withKeptRelease(t, "0.15.0", func(t *testing.T, r release, o *organisation) {
-		study := threadedStudy(t, "pack", "--algorithm", "xz", "--nodes", "1,2")
+		const program = `BEGIN { print 60 + 1200 / ARGV[1] > ENVIRON["KARASU_RUNTIME_FILE"] }`
+		study := []string{"search", "run", "--job", "pack", "--efficiency", "70%", "--algorithm", "xz", "--nodes", "1,2", "--", "awk", program, "{ranks}"}
 		isPublished := func() bool {
 			o.must("share", "publish")
 			return strings.Contains(o.must("records", "list"), "/xz")
@@ -90,8 +91,11 @@ func TestReleasedStudyWithOneLabelStaysPrivateUntilItIsApproved(t *testing.T) {
 		if isPublished() {
 			t.Fatal("the upgrade has published the study")
 		}
-		if out := o.must(study...); isPublished() || !strings.Contains(out, "karasu share approve --job pack") {
-			t.Fatalf("repeating the command has published the study, or does not say how to:\n%s", out)
+		if o.must(study...); isPublished() {
+			t.Fatal("repeating the command has published trials whose machine is unknown")
+		}
+		if out := o.must(threadedStudy(t, "pack", "--algorithm", "xz", "--nodes", "1,2", "--restart")...); isPublished() || !strings.Contains(out, "karasu share approve --job pack") {
+			t.Fatalf("measuring it again has published the study, or does not say how to:\n%s", out)
 		}
 		if out := o.must("share", "approve", "--job", "pack", "--yes"); !isPublished() {
 			t.Errorf("the approval has not published the study:\n%s", out)

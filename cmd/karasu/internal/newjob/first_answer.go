@@ -44,6 +44,9 @@ func firstAnswer(a *cmdutil.App, r *karasuv1.BeginRunRequest, launcher *wrapper.
 		Job: r.GetJob(), Infrastructure: r.GetInfrastructure(), Framework: r.GetFramework(), Algorithm: r.GetAlgorithm(), InputBytes: r.GetInputBytes(),
 	}
 	settings := &karasuv1.SearchSettings{Workload: w, TargetSeconds: r.GetTargetSeconds()}
+	if launcher.NamesScript() { // no trial shows where it works before its size is needed
+		launcher = launcher.Elsewhere()
+	}
 	if err := Complete(a, settings, launcher); err != nil {
 		return nil, err
 	}

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 
 	"connectrpc.com/connect"
-	"github.com/pbnjay/memory"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -25,14 +24,8 @@ import (
 
 func thisHost() catalog.Host {
 	const gib = 1 << 30
-	return catalog.Host{Cores: runtime.NumCPU(), MemoryGiB: max(int(math.Round(float64(memory.TotalMemory())/gib)), 1)}
-}
-
-// IsLocalProgram reports whether a command certainly runs its threads on this machine. A script behind a
-// program such as timeout could start its work anywhere.
-func IsLocalProgram(launcher *wrapper.Launcher) bool {
-	namesScript := launcher.Outline().GetScripts() != ""
-	return RunsThreadsHere(launcher) && !namesScript && !launcher.OutlivesCommand
+	m := machine.This()
+	return catalog.Host{Cores: m.Cores, MemoryGiB: max(int(math.Round(float64(m.MemoryBytes)/gib)), 1)}
 }
 
 func isOnHost(run *karasuv1.Run) bool { return run.GetWorkload().GetInfrastructure() == catalog.Hosts }
@@ -46,7 +39,7 @@ func exceedsHost(s *karasuv1.SearchSettings) bool {
 
 // belongsOnHost reports whether a search names its program, and nothing that it runs on. latest may be nil.
 func belongsOnHost(s *karasuv1.SearchSettings, latest *karasuv1.Run, launcher *wrapper.Launcher) bool {
-	if !IsLocalProgram(launcher) || namesMachines(s, launcher) || len(machineTypesOf(s)) > 0 || !isGiven(s.GetWorkload().GetAlgorithm()) {
+	if !launcher.MayWorkHere() || namesMachines(s, launcher) || len(machineTypesOf(s)) > 0 || !isGiven(s.GetWorkload().GetAlgorithm()) {
 		return false
 	}
 	if isOnHost(latest) {
@@ -87,7 +80,7 @@ func LabelForAdvice(a *cmdutil.App, s *karasuv1.SearchSettings) error {
 func RecordHost(s *karasuv1.SearchSettings, launcher *wrapper.Launcher, isFirst bool) error {
 	s.Host = ""
 	namesHost := s.GetWorkload().GetInfrastructure() == catalog.Hosts
-	if IsLocalProgram(launcher) && (namesHost || isFirst && s.GetWorkload().GetInfrastructure() == model.Unlabelled) {
+	if launcher.MayWorkHere() && (namesHost || isFirst && s.GetWorkload().GetInfrastructure() == model.Unlabelled) {
 		s.Host = thisHost().MachineType()
 	}
 	return CheckHost(s, s, launcher)
@@ -97,8 +90,8 @@ func RecordHost(s *karasuv1.SearchSettings, launcher *wrapper.Launcher, isFirst 
 func CheckHost(asked, stored *karasuv1.SearchSettings, launcher *wrapper.Launcher) error {
 	host, isKnown := catalog.ParseHost(stored.GetHost())
 	switch cores := thisHost().Cores; {
-	case !isKnown || !IsLocalProgram(launcher):
-	case host.Cores != cores:
+	case !isKnown || !launcher.MayWorkHere():
+	case host.Cores != cores && host.Cores != machine.This().CPUs: // searches up to 0.16.0 have stored the second
 		return cmdutil.Usagef("the job's trials ran on a machine with %s, and this one has %d; to measure it here, add --restart", report.Counted(host.Cores, "core"), cores)
 	case stored.GetWorkload().GetInfrastructure() == catalog.Hosts && exceedsHost(asked):
 		return cmdutil.Usagef("the job's sizes count the cores of this machine, so --nodes can be at most %d", cores)
@@ -127,7 +120,8 @@ func LabelSearch(a *cmdutil.App, asked *karasuv1.SearchSettings, state *karasuv1
 	exceedsCores := func(step *karasuv1.SearchStep) bool {
 		return int(step.GetRun().GetConfiguration().GetScaleOut()) > thisHost().Cores
 	}
-	if !belongsOnHost(withGoal, steps[0].GetRun(), launcher) || slices.ContainsFunc(steps, exceedsCores) {
+	hasWorkedHere := stored.GetHost() != "" || slices.ContainsFunc(steps, func(step *karasuv1.SearchStep) bool { return wasMeasuredHere(step.GetRun()) })
+	if !hasWorkedHere || !belongsOnHost(withGoal, steps[0].GetRun(), launcher) || slices.ContainsFunc(steps, exceedsCores) {
 		return false, nil
 	}
 	if stored.GetHost() == "" { // the daemon then holds the job for its owner's review, since this machine is only a guess

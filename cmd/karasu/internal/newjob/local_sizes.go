@@ -1,34 +1,33 @@
 package newjob
 
 import (
-	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
 	"slices"
-	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/model/lazyregexp"
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 // assumeSizes lists the candidates of a search that counts its command's own unit. Threads on this machine stay within its cores.
 // Any other study keeps the daemon's defaults.
 func assumeSizes(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Launcher) {
-	isLocal := RunsThreadsHere(launcher)
+	isLocal := launcher.MayWorkHere()
 	if len(s.GetScaleOuts())+len(s.GetConfigurations()) > 0 || s.GetMinEfficiency() > 0 && !isLocal {
 		return
 	}
 	sizes := append([]int{1}, catalog.DefaultScaleOuts()...)
 	if isLocal {
-		cores := runtime.NumCPU()
+		cores := machine.This().Cores
 		sizes = append(sizes, 48, 64, 96, 128, 192, 256)
 		sizes = append(slices.DeleteFunc(sizes, func(n int) bool { return n >= cores }), cores)
+		s.ScaleOutsFromCores = new(true)
 		if !cmdutil.IsTerminal(a.Stderr) { // a person is told with the result, if the cores have limited it
 			a.Note("trying sizes up to this machine's %s; list others with --nodes", report.Counted(cores, "core"))
 		}
@@ -39,34 +38,61 @@ func assumeSizes(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.L
 	s.ScaleOutsAssumed = !isLocal // production must not exceed the cores either
 }
 
-// RunsThreadsHere reports whether a command's sizes are ranks or threads of a program on this machine.
-func RunsThreadsHere(launcher *wrapper.Launcher) bool {
-	return launcher.CountsRanks() && runsHere(launcher.Words)
+// WorksHere reports whether a search takes its sizes for threads of the machine on which it runs.
+func WorksHere(s *karasuv1.SearchSettings) bool {
+	return s.GetScaleOutsFromCores() || s.GetHost() != ""
 }
 
-// launcherName matches shells, interpreters and other programs that may start their work on other machines.
-var launcherName = lazyregexp.New(`^(\w{0,3}sh|python[\d.]*|perl|mpi.*|\w*run|\w*sub|sbatch|salloc|flux|docker|kubectl)$`)
+// wasMeasuredHere reports whether a run of a command without a scheduler is known to have worked on the machine that started it.
+func wasMeasuredHere(run *karasuv1.Run) bool { return run.GetUse().GetCpuSeconds() > 0 }
 
-// runsHere reports whether a command calls a compiled program directly. A script could do anything.
-func runsHere(words []string) bool {
-	if slices.ContainsFunc(words, func(word string) bool { return launcherName.MatchString(filepath.Base(word)) }) {
-		return false
+// PlacedByRuns returns the launcher of a job whose earlier runs show that it works elsewhere, or else the same one. Its search
+// might otherwise conclude from them within this machine's cores, and no trial would correct that.
+func PlacedByRuns(a *cmdutil.App, job string, launcher *wrapper.Launcher) (*wrapper.Launcher, error) {
+	if !launcher.MayWorkHere() {
+		return launcher, nil
 	}
-	program := slices.IndexFunc(words, func(word string) bool { return word != "env" && !strings.Contains(word, "=") })
-	return program >= 0 && isCompiled(words[program])
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: recentRuns})
+	ranElsewhere := func(run *karasuv1.Run) bool {
+		return int(run.GetConfiguration().GetScaleOut()) > machine.This().Cores || model.Timing(run.GetTiming()) == model.TimingStated
+	}
+	runs := res.GetRuns()
+	if slices.ContainsFunc(runs, ranElsewhere) && !slices.ContainsFunc(runs, wasMeasuredHere) && !slices.ContainsFunc(runs, isOnHost) {
+		return launcher.Elsewhere(), err
+	}
+	return launcher, err
 }
 
-func isCompiled(program string) bool {
-	path, err := exec.LookPath(program)
+// Elsewhere returns the settings that a search would have got, had its command been known to work on other machines. It returns nil if
+// they are the same. asked has the labels that the user has given.
+func Elsewhere(a *cmdutil.App, begun *karasuv1.SearchSettings, asked *karasuv1.Workload, launcher *wrapper.Launcher) (*karasuv1.SearchSettings, error) {
+	latest, err := LatestRun(a, asked.GetJob())
 	if err != nil {
-		return false
+		return nil, err
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return false
+	s := proto.CloneOf(begun)
+	w := s.GetWorkload()
+	hasOwnRunOnHost := isOnHost(latest) && !wire.ToDoubts(latest).Has(model.DoubtAdoptedLabels)
+	assumesPart := latest == nil && s.GetMachineTypesAssumed() && slices.ContainsFunc(s.GetMachineTypes(), catalog.IsPart)
+	if hasOwnRunOnHost || !WorksHere(s) && !assumesPart {
+		return nil, nil
 	}
-	defer func() { _ = file.Close() }() // it was only read
-	var start [2]byte
-	_, err = io.ReadFull(file, start[:])
-	return err == nil && string(start[:]) != "#!"
+	if s.GetScaleOutsFromCores() {
+		s.ScaleOuts, s.ScaleOutsFromCores = nil, nil
+		a.Note("the command does its work elsewhere or states its runtime, so this machine's cores do not limit its sizes")
+	}
+	s.Host = ""
+	switch isOnThisHost := w.GetInfrastructure() == catalog.Hosts; {
+	case assumesPart:
+		if s.MachineTypes, s.MachineTypesAssumed = nil, false; isOnThisHost {
+			w.Infrastructure, w.Framework = "", asked.GetFramework()
+		}
+		return s, Complete(a, s, launcher)
+	case isOnThisHost:
+		s.MachineTypes, w.Framework = nil, asked.GetFramework()
+		searchWithoutLabels(a, s, launcher)
+	case latest == nil:
+		assumeSizes(a, s, launcher)
+	}
+	return s, nil
 }

@@ -92,7 +92,7 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 		if ownType, err = onlyMachineType(a, w); err != nil {
 			return err
 		}
-		if ownType != "" && RunsThreadsHere(launcher) { // a whole machine would start on all of its cores, and then exceed them
+		if ownType != "" && launcher.MayWorkHere() { // a whole machine would start on all of its cores, and then exceed them
 			ownType = catalog.Part{Node: ownType, CPUs: 1}.MachineType()
 		}
 		if ownType != "" {
@@ -102,7 +102,7 @@ func Complete(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	if ownType != "" {
 		s.MachineTypes, s.MachineTypesAssumed = []string{ownType}, true
 	}
-	if RunsThreadsHere(launcher) && searches.CountsRanks(cmp.Or(w.GetInfrastructure(), latest.GetWorkload().GetInfrastructure()), ownType) {
+	if launcher.MayWorkHere() && searches.CountsRanks(cmp.Or(w.GetInfrastructure(), latest.GetWorkload().GetInfrastructure()), ownType) {
 		assumeSizes(a, s, launcher)
 	}
 	if launcher.Slurm && len(s.GetScaleOuts()) == 0 {

@@ -87,7 +87,7 @@ func labelNew(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *wrapper.Laun
 	lacksLabels := lacksFlags || w.GetInfrastructure() == model.Unlabelled
 	lacksMachineType := len(machineTypesOf(s)) == 0 && !launcher.SetsMachineType
 	hasUnknownMachines := needsNoLabels && err == nil && lacksMachineType && !hasOnlyMachineType(a, w)
-	runsOnNoCluster := lacksMachineType && IsLocalProgram(launcher)
+	runsOnNoCluster := lacksMachineType && launcher.MayWorkHere()
 	switch {
 	case needsNoLabels && (lacksLabels || runsOnNoCluster), hasUnknownMachines:
 		searchWithoutLabels(a, s, launcher)
@@ -143,7 +143,7 @@ func searchWithoutLabels(a *cmdutil.App, s *karasuv1.SearchSettings, launcher *w
 	switch {
 	case isGiven(w.GetFramework()) && isGiven(w.GetAlgorithm()):
 		a.Note("the %s lacks labels, so it is not published; that needs --infrastructure and --machine-types", kind)
-	case IsLocalProgram(launcher) && !exceedsHost(s) && !isGiven(w.GetAlgorithm()):
+	case launcher.MayWorkHere() && !exceedsHost(s) && !isGiven(w.GetAlgorithm()):
 		a.Note("the %s lacks labels, so it uses no peer's runs; those need --algorithm", kind)
 	default:
 		a.Note("the %s lacks labels, so it uses no peer's runs; those need --infrastructure, --framework, --algorithm and --machine-types", kind)

@@ -3,7 +3,6 @@ package search
 import (
 	"bytes"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,33 +13,31 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// extendsStudy reports whether the command differs from a study that has ended only in listing a larger size.
-func (c searchRunCmd) extendsStudy(state *karasuv1.SearchState) bool {
-	settings, points := state.GetSettings(), report.MeasuredPoints(state.GetScaling())
-	hasEnded := state.GetNext().GetStop() && len(state.GetClaims()) == 0 && len(points) > 0
-	if !isStudy(settings) || !hasEnded || len(c.asked.GetScaleOuts()) == 0 {
-		return false
-	}
-	listsLargerSize := slices.Max(c.asked.GetScaleOuts()) > points[len(points)-1].GetNodes()
-	return listsLargerSize && slices.Equal(changedFlags(c.asked, settings), []string{"--nodes"})
+// changesSizes reports whether the command differs from a search in which no trial is under way only by its --nodes.
+func (c searchRunCmd) changesSizes(state *karasuv1.SearchState) bool {
+	return len(c.asked.GetScaleOuts()) > 0 && len(state.GetClaims()) == 0 && slices.Equal(changedFlags(c.asked, state.GetSettings()), []string{"--nodes"})
 }
 
-// extendStudy continues a study with the command's sizes. It keeps its trials, its limits and its smaller candidates.
-func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*karasuv1.SearchState, error) {
+// changeSizes continues a search with the command's sizes. It keeps its trials and its limits. A study that gets larger sizes
+// also keeps its smaller candidates.
+func (c searchRunCmd) changeSizes(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*karasuv1.SearchState, error) {
 	begun, sizes := state.GetSettings(), slices.Clone(c.asked.GetScaleOuts())
+	measured := report.MeasuredPoints(state.GetScaling())
+	extendsStudy := isStudy(begun) && len(measured) > 0 && slices.Max(sizes) > measured[len(measured)-1].GetNodes()
 	for _, point := range state.GetScaling().GetPoints() {
-		if point.GetNodes() < slices.Min(c.asked.GetScaleOuts()) {
+		if extendsStudy && point.GetNodes() < slices.Min(c.asked.GetScaleOuts()) {
 			sizes = append(sizes, point.GetNodes())
 		}
 	}
 	settings := proto.CloneOf(begun)
 	settings.MachineTypes, _ = dimensions(begun)
-	settings.Configurations, settings.ScaleOuts, settings.ScaleOutsAssumed = nil, distinct(sizes), false
+	settings.Configurations, settings.ScaleOuts, settings.ScaleOutsAssumed, settings.ScaleOutsFromCores = nil, distinct(sizes), false, nil
 	if err := checkCandidates(settings, launcher); err != nil {
 		return nil, cmdutil.Usagef("%w", err)
 	}
@@ -55,11 +52,12 @@ func (c searchRunCmd) extendStudy(a *cmdutil.App, launcher *wrapper.Launcher, jo
 
 // restated returns settings that were taken from a search, in the form that starts it again. A search without prices
 // reports core hours as its objective, and stating those would ask for them in place of Slurm's bill or GPU hours.
-// Before its first trial, it may not know its unit yet.
+// Before its first run, it may not know its unit yet.
 func (c searchRunCmd) restated(settings *karasuv1.SearchSettings, existing *karasuv1.SearchState) *karasuv1.SearchSettings {
 	settings = proto.CloneOf(settings)
-	mayHaveOtherUnit := report.UnitOfSearch(existing) != report.InCoreHours || isUntried(existing)
-	if !trials.Priced(existing) && mayHaveOtherUnit && settings.GetObjective() == string(report.InCoreHours) {
+	mayHaveOtherUnit := report.UnitOfSearch(existing) != report.InCoreHours || len(existing.GetSteps()) == 0
+	repeatsGoal := c.asked.GetTargetSeconds() > 0 || c.asked.GetMinEfficiency() > 0
+	if !trials.Priced(existing) && (mayHaveOtherUnit || repeatsGoal) && settings.GetObjective() == string(report.InCoreHours) {
 		settings.Objective = c.asked.GetObjective()
 	}
 	return settings
@@ -72,8 +70,13 @@ func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSet
 		return nil, err
 	}
 	settings = c.restated(settings, existing)
+	request := &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart}
+	if c.Baseline != nil {
+		request.Baseline = c.Baseline.Message()
+	}
 	if report.IsRemeasuring(existing) { // deleting it would also lose the search that production follows
-		started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings, Restarted: true, ReplacesSearch: true})
+		request.Restarted, request.ReplacesSearch = true, true
+		started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, request)
 		return started.GetState(), err
 	}
 	if _, err := cmdutil.Call(a, cmdutil.Daemon.DeleteSearch, &karasuv1.DeleteSearchRequest{Job: c.Job}); err != nil {
@@ -83,8 +86,23 @@ func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSet
 	if err := newjob.LabelEarlierRuns(a, settings); err != nil {
 		return nil, err
 	}
-	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, &karasuv1.StartSearchRequest{Settings: settings, Restarted: c.Restart})
+	started, err := cmdutil.Call(a, cmdutil.Daemon.StartSearch, request)
 	return started.GetState(), err
+}
+
+// relocate is [trials.Options.Relocate].
+func (c searchRunCmd) relocate(a *cmdutil.App, launcher *wrapper.Launcher, begun *karasuv1.SearchSettings) (machineType string, isReplaced bool, _ error) {
+	settings, err := newjob.Elsewhere(a, begun, c.asked.GetWorkload(), launcher)
+	if err != nil || settings == nil {
+		return "", false, err
+	}
+	if _, err := c.replaceSearch(a, settings); err != nil {
+		return "", false, err
+	}
+	if machineTypes, _ := dimensions(settings); len(machineTypes) == 1 {
+		machineType = machineTypes[0]
+	}
+	return machineType, true, nil
 }
 
 // suggestLargerSizes prints the command that extends a study whose largest candidate is still efficient.
@@ -94,10 +112,11 @@ func (c searchRunCmd) suggestLargerSizes(w *bytes.Buffer, r trials.Result) {
 	if chosen == nil || chosen != points[len(points)-1] || len(c.asked.GetConfigurations()) > 0 {
 		return
 	}
+	worksHere := newjob.WorksHere(r.State.GetSettings()) || r.Launcher.MayWorkHere() && chosen.GetBusyCores() > 0
 	var sizes []string
 	for _, halves := range []int{3, 4, 6, 8} {
 		size := model.Configuration{MachineType: scaling.GetMachineType(), ScaleOut: (int(chosen.GetNodes())*halves + 1) / 2}
-		exceedsCores := size.ScaleOut > runtime.NumCPU() && newjob.RunsThreadsHere(r.Launcher)
+		exceedsCores := size.ScaleOut > machine.This().Cores && worksHere
 		if size.Validate() == nil && r.Launcher.Refusal(size) == "" && !exceedsCores {
 			sizes = append(sizes, strconv.Itoa(size.ScaleOut))
 		}

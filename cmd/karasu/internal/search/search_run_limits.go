@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/node/wrapper"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -50,7 +49,7 @@ func (c searchRunCmd) newLauncher(a *cmdutil.App) (*wrapper.Launcher, error) {
 
 // stopsAtCost reports whether a program is ended at the stated limit without --stoppable. Its other trials run to their end.
 func (c searchRunCmd) stopsAtCost(launcher *wrapper.Launcher) bool {
-	return c.statedLimit() != "" && c.Stoppable == nil && !launcher.Stoppable && newjob.IsLocalProgram(launcher)
+	return c.statedLimit() != "" && c.Stoppable == nil && !launcher.Stoppable && launcher.MayWorkHere() && !launcher.NamesScript()
 }
 
 // checkParallel refuses trials that would slow each other down, because they are ranks or threads of one machine.
@@ -63,7 +62,7 @@ func (c searchRunCmd) checkParallel(launcher *wrapper.Launcher, settings *karasu
 	isWholeMachine := func(name string) bool {
 		return !catalog.IsPart(name) && !catalog.IsStandIn(settings.GetWorkload().GetInfrastructure(), name)
 	}
-	if slices.ContainsFunc(machineTypes, isWholeMachine) && !newjob.IsLocalProgram(launcher) {
+	if slices.ContainsFunc(machineTypes, isWholeMachine) {
 		return nil
 	}
 	return cmdutil.Usagef("with --parallel, the trials would share this machine's cores, and their runtimes would be wrong; " +

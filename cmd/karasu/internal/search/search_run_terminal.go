@@ -3,12 +3,12 @@ package search
 import (
 	"bytes"
 	"fmt"
-	"runtime"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/chart"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
+	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
 )
@@ -81,8 +81,8 @@ func (c searchRunCmd) printStudyBriefly(w *bytes.Buffer, out conclusion, r trial
 // printCoreLimit says if the cores of this machine, and not the job, have limited a result.
 func (c searchRunCmd) printCoreLimit(w *bytes.Buffer, r trials.Result) {
 	listsSizes := len(c.asked.GetScaleOuts())+len(c.asked.GetConfigurations()) > 0
-	usesAllCores := int(r.Best.GetRun().GetConfiguration().GetScaleOut()) == runtime.NumCPU()
-	if usesAllCores && !listsSizes && newjob.RunsThreadsHere(r.Launcher) {
+	usesAllCores := int(r.Best.GetRun().GetConfiguration().GetScaleOut()) == machine.This().Cores
+	if usesAllCores && !listsSizes && newjob.WorksHere(r.State.GetSettings()) {
 		fmt.Fprintln(w, "This machine has no more cores.")
 	}
 }

@@ -215,7 +215,7 @@ func (r *Runner) hidesCrash(t *trial) bool {
 	if t.ending.Kind != wrapper.Completed || r.Launcher.Trusted() {
 		return false
 	}
-	for hash := range batch.FinalCrashLines(t.logs()...) {
+	for hash := range batch.FinalCrashLines(r.logsOf(t)...) {
 		hasSurvived := func(other *trial) bool { return other.Outcome == model.OK && slices.Contains(other.Errors.All, hash) }
 		if !slices.ContainsFunc(r.inspected(), hasSurvived) {
 			return true

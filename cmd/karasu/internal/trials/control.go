@@ -18,6 +18,8 @@ const maxFailedTrials = 5
 func (s *situation) controlSize() *karasuv1.Configuration {
 	var size model.Configuration
 	switch failed := s.failuresWithoutSuccess(); {
+	case s.firstOfPair() != nil:
+		size = s.secondSize(s.firstOfPair())
 	case s.suspectsCrash() && !s.hasControls():
 		size = s.nearestToOwn(s.isUntried)
 	case s.isStudy() && len(failed) == maxFailedTrials-1:
@@ -50,7 +52,15 @@ func (s *situation) isUntried(c model.Configuration) bool {
 }
 
 func (s *situation) nearestToOwn(qualifies func(model.Configuration) bool) model.Configuration {
-	return s.nearestTo(s.Launcher.Own, qualifies)
+	return s.nearestTo(s.ownSize(), qualifies)
+}
+
+// ownSize returns the size on which the job is known to work. Either part may be unknown.
+func (s *situation) ownSize() model.Configuration {
+	if s.Launcher.Slurm {
+		return s.Launcher.Own
+	}
+	return configuration(s.Baseline)
 }
 
 // nearestTo returns the search's size that qualifies and is nearest to one, or the zero value. It prefers the same machine type.

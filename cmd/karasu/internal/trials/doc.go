@@ -1,5 +1,7 @@
 package trials
 
+// The rules that need neither the daemon nor a process are in rules.go and the methods of its situation.
+//
 // A trial takes this path:
 //
 //  1. The command sends its terms: the user's limits, the script's own size and time limit, and the sizes that cannot

@@ -36,7 +36,7 @@ func (r *Runner) doubtsAbout(t *trial) (doubts model.Doubts) {
 	if isComparable := t.ending.Kind == wrapper.Completed && len(doubts) == 0; isComparable {
 		ofEnding = cmp.Or(ofEnding, r.doubtAmongTrials(t))
 	}
-	return doubts.With(ofEnding)
+	return doubts.With(ofEnding).With(r.doubtOfLoad(t)...)
 }
 
 // doubtAmongTrials compares a completed trial with the others on its machine type.

@@ -50,13 +50,13 @@ func (t *trial) crashStatus() crashStatus {
 // readErrors looks for a crash in a trial that has succeeded.
 func (r *Runner) readErrors(t *trial) {
 	t.Errors = nil
-	all, isReadable := batch.CrashLines(t.logs()...)
+	all, isReadable := batch.CrashLines(r.logsOf(t)...)
 	if t.ending.Kind != wrapper.Completed || !isReadable {
 		return
 	}
 	var final map[string]string
 	if wasCut := t.Short != nil && t.Short.WasCut(); !wasCut {
-		final = batch.FinalCrashLines(t.logs()...)
+		final = batch.FinalCrashLines(r.logsOf(t)...)
 	}
 	found := &errorLines{All: slices.Sorted(maps.Keys(all)), Final: slices.Sorted(maps.Keys(final))}
 	for _, hash := range found.Final {
@@ -97,7 +97,7 @@ func (s *situation) judgeByOwnSize(t *trial) crashStatus {
 		return hiddenCrash
 	}
 	control := s.trialOnOwnSize()
-	if control == nil && s.isUntried(s.Launcher.Own) && s.nearestToOwn(s.isUntried) == s.Launcher.Own {
+	if control == nil && s.isUntried(s.ownSize()) && s.nearestToOwn(s.isUntried) == s.ownSize() {
 		return suspectedCrash
 	}
 	if control == nil || !s.liesOnCurve(control) {
@@ -112,7 +112,7 @@ func (s *situation) judgeByOwnSize(t *trial) crashStatus {
 // trialOnOwnSize returns nil unless one has been inspected there, and has not crashed.
 func (s *situation) trialOnOwnSize() *trial {
 	for _, t := range slices.Backward(s.inspected()) {
-		if t.Configuration == s.Launcher.Own && t.crashStatus() != hiddenCrash {
+		if t.Configuration == s.ownSize() && t.crashStatus() != hiddenCrash {
 			return t
 		}
 	}

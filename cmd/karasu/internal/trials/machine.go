@@ -15,11 +15,23 @@ func (r *Runner) adoptMachine(ctx context.Context, first *trial) error {
 	if got != expected {
 		r.Note("the job got %s rather than %s, so the search continues on that machine type", got, expected)
 	}
+	if err := r.renameTrials(got); err != nil {
+		return err
+	}
+	if launcher, err = r.Move(ctx, launcher); err != nil {
+		return err
+	}
+	r.Launcher = launcher
+	return r.logAgain(ctx)
+}
+
+// renameTrials gives all trials a machine type.
+func (r *Runner) renameTrials(machineType string) error {
 	for _, t := range r.trials {
-		if t.Configuration.MachineType == got {
+		if t.Configuration.MachineType == machineType {
 			continue
 		}
-		t.Configuration.MachineType, t.Estimate = got, estimate{}
+		t.Configuration.MachineType, t.Estimate = machineType, estimate{}
 		if t.Phase == settled {
 			continue
 		}
@@ -27,11 +39,12 @@ func (r *Runner) adoptMachine(ctx context.Context, first *trial) error {
 			return err
 		}
 	}
-	if launcher, err = r.Move(ctx, launcher); err != nil {
-		return err
-	}
-	r.Launcher = launcher
-	for _, t := range r.trials { // a search that has been replaced has lost them
+	return nil
+}
+
+// logAgain gives the trials to a search that has been replaced, and so has lost them.
+func (r *Runner) logAgain(ctx context.Context) error {
+	for _, t := range r.trials {
 		if t.Configuration.ScaleOut == 0 { // an earlier command crashed before it got a size
 			continue
 		}

@@ -10,10 +10,10 @@ import (
 // showOwnError quotes the program of a batch job that has failed, since its output is not on the terminal.
 // A short trial that ran out of space says nothing about its size, and further copies would endanger production.
 func (r *Runner) showOwnError(t *trial) {
-	if t.ending.Kind != wrapper.Failed && !t.mayHideCrash() {
+	if !t.IsSlurmJob || t.ending.Kind != wrapper.Failed && !t.mayHideCrash() {
 		return
 	}
-	message := batch.OwnError(t.logs()...)
+	message := batch.OwnError(r.logsOf(t)...)
 	if message == "" {
 		return
 	}
@@ -24,12 +24,18 @@ func (r *Runner) showOwnError(t *trial) {
 	}
 }
 
-// logs returns the paths of a Slurm job's output.
-func (t *trial) logs() []string {
-	if t.Short != nil {
+// logsOf returns the files with the output of a trial that is not settled yet. Spark prints the errors from which it has
+// recovered, and its exit code and event log show the others, so its output is not read.
+func (r *Runner) logsOf(t *trial) []string {
+	switch {
+	case t.Short != nil:
 		return t.Short.Logs()
+	case t.IsSlurmJob:
+		return t.ending.OutputFiles()
+	case r.Launcher.Spark:
+		return nil
 	}
-	return t.ending.OutputFiles()
+	return []string{t.ErrorsFile()}
 }
 
 // mayHideCrash reports whether a short trial ended by itself without a speed. A last line or a pipe to tee hides a program's exit code.

@@ -136,7 +136,7 @@ func (r *Runner) reportRun(ctx context.Context, t *trial, logs []*karasuv1.Execu
 		req := &karasuv1.ReportRunRequest{
 			Configuration: wire.FromConfiguration(t.Configuration), Outcome: wire.FromOutcome(outcomes[t.ending.Kind]),
 			RuntimeSeconds: r.runtimeSeconds(t, logs), Repeat: true, Doubts: wire.FromDoubts(r.doubtsAbout(t)), Timing: karasuv1.Timing(timingOf(t, logs)),
-			LackedMemory: t.ending.LackedMemory,
+			LackedMemory: t.ending.LackedMemory, Use: wire.FromUse(t.ending.Use(t.Configuration)),
 		}
 		if err := r.report(ctx, req); err != nil {
 			return -1, err

@@ -48,6 +48,8 @@ type situation struct {
 	neverStarted error
 	// cannotProveCommand is true once no smaller size is left on which the command could show that it works.
 	cannotProveCommand bool
+	// believesQuick is true once the user or a pair of trials has shown that the command is as quick as its job.
+	believesQuick bool
 	// lacking are the machine types that the command has reported as unavailable.
 	lacking []string
 	// refusals counts the latest trials that did not start, and disruptions those that were [wrapper.Disrupted].
@@ -76,11 +78,16 @@ type decision struct {
 	minRuns int
 	// futility ends a study, unless it is zero.
 	futility futility
+	// obstacle prevents any further trial, unless it is nil.
+	obstacle error
 }
 
 // decide changes nothing, so equal situations give equal decisions.
 func (s *situation) decide() decision {
-	return decision{unavailable: s.unavailable(), excluded: s.excludedTypes(), control: s.controlSize(), minRuns: s.minRuns(), futility: s.futility()}
+	return decision{
+		unavailable: s.unavailable(), excluded: s.excludedTypes(), control: s.controlSize(), minRuns: s.minRuns(),
+		futility: s.futility(), obstacle: s.unenforceableLimit(),
+	}
 }
 
 // noteRun ends every series of trials without a result.

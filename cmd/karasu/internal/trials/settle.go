@@ -32,13 +32,32 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 	r.readSpeed(t)
 	r.showOwnError(t)
 	t.Ending = &reported
-	logs, expected := t.Logs(ctx, t.ending)
-	switch kind, why := r.judge(t, logs, expected); {
-	case t.Phase == held && !r.confirms(t), kind == wrapper.NeverLaunched:
+	if t.Phase == held && !r.confirms(t) {
 		return r.withdraw(ctx, t)
-	case kind == tooFast && !r.askWhetherFinished(ctx, t):
-		return r.hold(ctx, t)
-	case kind == tooFast, kind == wrapper.Completed, kind == wrapper.Failed, kind == wrapper.Stopped:
+	}
+	if err := r.followPlace(ctx, t); err != nil {
+		return err
+	}
+	if err := r.settlePair(ctx, t); err != nil {
+		return err
+	}
+	return r.conclude(ctx, t)
+}
+
+// conclude does with a trial what [situation.judge] says.
+func (r *Runner) conclude(ctx context.Context, t *trial) error {
+	logs, expected := t.Logs(ctx, t.ending)
+	kind, why := r.judge(t, logs, expected)
+	if kind == tooFast {
+		if isBelieved, err := r.settleQuick(ctx, t); !isBelieved {
+			return err
+		}
+		kind, why = r.judge(t, logs, expected)
+	}
+	switch kind {
+	case wrapper.NeverLaunched:
+		return r.withdraw(ctx, t)
+	case wrapper.Completed, wrapper.Failed, wrapper.Stopped:
 		if err := r.adoptMachine(ctx, t); err != nil {
 			return err
 		}
@@ -52,7 +71,7 @@ func (r *Runner) settle(ctx context.Context, t *trial) error {
 		}
 		return r.record(ctx, t, logs)
 	default:
-		t.Cost = r.charge(t, nil)
+		t.Cost, t.Disturbed = r.charge(t, nil), kind == disturbed
 		if err := r.close(ctx, t); err != nil {
 			return err
 		}
@@ -98,9 +117,6 @@ func (r *Runner) readTermination(t *trial) {
 	}
 }
 
-// tooFast is the kind of a success that may have been only a submission.
-const tooFast wrapper.EndingKind = "too fast"
-
 // judge corrects how a trial's command ended with what is known of the job, and gives a reason.
 func (s *situation) judge(t *trial, logs []*karasuv1.Execution, logExpected bool) (_ wrapper.EndingKind, why string) {
 	end := t.ending
@@ -110,6 +126,7 @@ func (s *situation) judge(t *trial, logs []*karasuv1.Execution, logExpected bool
 	}
 	target := s.state.GetSettings().GetTargetSeconds()
 	shortest := model.ShortestJobSeconds(fastestSeconds(s.state), target)
+	isBelieved := s.believesQuick && !s.hasWaitedBefore(t) // later trials are compared with the one that was believed
 	failed, completed := end.Kind == wrapper.Failed, end.Kind == wrapper.Completed
 	switch {
 	case failed && logExpected && !wrapper.RanJob(logs):
@@ -120,63 +137,12 @@ func (s *situation) judge(t *trial, logs []*karasuv1.Execution, logExpected bool
 		return wrapper.Unmeasured, "the command left processes running in the background; make it wait for its job"
 	case completed && timingOf(t, logs).Partial():
 		return wrapper.Disrupted, end.WhyPartial()
-	case completed && !trusted && end.WallSeconds < model.ShortestJobSeconds(idealSeconds(s.state, t.Configuration), target):
+	case completed && !trusted && !isBelieved && end.WallSeconds < model.ShortestJobSeconds(idealSeconds(s.state, t.Configuration), target):
 		return tooFast, ""
+	case s.isRepeatedForLoad(t):
+		return disturbed, ""
 	}
 	return end.Kind, end.Note
-}
-
-// confirms reports whether the user has stated that the command of a held trial waits for its job.
-func (s *situation) confirms(t *trial) bool {
-	return s.Launcher.Waits && wrapper.SameCommand(t.Command, s.command)
-}
-
-// askWhetherFinished asks at most once whether a job is as fast as its command. It does not ask about a command that
-// took far longer before, which has probably skipped its work.
-func (r *Runner) askWhetherFinished(ctx context.Context, t *trial) bool {
-	confirm := r.Confirm
-	if confirm == nil || r.hasWaitedBefore(t) || r.interrupted() {
-		return false
-	}
-	r.Confirm = nil
-	question := fmt.Sprintf("The command returned after only %s on %s. Has its job really finished, and not just been submitted?",
-		report.Seconds(t.ending.WallSeconds), t.Configuration)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	answer := make(chan bool)
-	go func() { answer <- confirm(ctx, question) }()
-	select {
-	case hasFinished := <-answer:
-		return hasFinished
-	case s := <-r.signals:
-		r.forward(s)
-		cancel()
-		<-answer
-		return false
-	}
-}
-
-// hold ends the search, and keeps the result in case the job really is that fast.
-func (r *Runner) hold(ctx context.Context, t *trial) error {
-	t.Phase = held
-	if err := r.log(ctx, t); err != nil {
-		return err
-	}
-	if err := t.SaveNotes(t.notes); err != nil {
-		return err
-	}
-	took := fmt.Sprintf("the command returned after only %s on %s", report.Seconds(t.ending.WallSeconds), t.Configuration)
-	ifRight := "if the job really is that fast, " + r.Repeat + " with --no-detached, which then counts this trial"
-	if r.hasWaitedBefore(t) {
-		return fmt.Errorf("%s, although it took far longer before, so it may have found the output of an earlier trial and had nothing left to do; "+
-			"make it do all its work each time, as make -B does; %s", took, ifRight)
-	}
-	return fmt.Errorf("%s, so it may only have submitted the job; make it wait for the job, or, %s", took, ifRight)
-}
-
-// hasWaitedBefore reports whether a trial's command has completed another trial, and so does more than submit a job.
-func (s *situation) hasWaitedBefore(t *trial) bool {
-	return slices.ContainsFunc(s.presentTrials(), func(earlier *trial) bool { return earlier != t && earlier.Outcome == model.OK })
 }
 
 // close marks a trial as settled, which releases its claim.
@@ -203,6 +169,9 @@ func (s *situation) excuse(t *trial, kind wrapper.EndingKind, why string) error 
 		return nil
 	case wrapper.NotStarted:
 		return s.refuse(t, why)
+	case disturbed:
+		s.remark("other work on this machine slowed the trial on %s, so it is repeated", c)
+		return nil
 	case speedless:
 		return s.skipSpeedless(t, why)
 	case wrapper.Disrupted:

@@ -46,6 +46,10 @@ func (r *Runner) fillSlots(ctx context.Context) karasuv1.TrialsEnd {
 		if r.review.GetConcluded() {
 			return karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
 		}
+		if obstacle := r.decide().obstacle; obstacle != nil {
+			r.fail(obstacle)
+			break
+		}
 		end, err := r.startNext(ctx)
 		r.fail(err)
 		if end != noEnd {
@@ -111,6 +115,7 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 func (r *Runner) launchOf(t *trial) wrapper.Launch {
 	launch := r.Launch
 	launch.Launcher, launch.Workload, launch.Configuration = r.Launcher, r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
+	launch.StopsOnlyHere = r.Limits.StopsAtCost
 	return launch
 }
 

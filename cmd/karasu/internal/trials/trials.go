@@ -50,6 +50,9 @@ type Options struct {
 	// Move is called when the first trial of a Slurm job has settled its machine type. It starts the
 	// search again if that has another, and returns the launcher to continue with.
 	Move func(context.Context, *wrapper.Launcher) (*wrapper.Launcher, error)
+	// Relocate is called when a trial has shown that the command works elsewhere. It starts the search again if its settings
+	// assume otherwise. It then returns the search's machine type, or "" if that has several.
+	Relocate func(context.Context, *wrapper.Launcher, *karasuv1.SearchSettings) (machineType string, isReplaced bool, _ error)
 }
 
 // End says why a runner started no further trial.
@@ -213,6 +216,9 @@ func (r *Runner) finish(ctx context.Context, end karasuv1.TrialsEnd) (Result, er
 	if hasNeverRun := r.Spent().Trials == 0; hasNeverRun && r.signal == nil && r.doubtsCommand() {
 		r.fail(r.neverStarted)
 	}
+	if first := r.firstOfPair(); first != nil && r.signal == nil {
+		r.fail(r.errTooFast(first))
+	}
 	r.removeSnapshot()
 	futile := r.decide().futility
 	result := Result{
@@ -354,8 +360,14 @@ func (r *Runner) interrupted() bool {
 // isIdle reports whether no trial is running, and no error prevents another.
 func (r *Runner) isIdle() bool { return len(r.running) == 0 && r.failure == nil }
 
-// begun returns the number of trials that have added a run, or are running.
-func (r *Runner) begun() int { return r.Spent().Trials + len(r.running) }
+// begun returns the number of trials that have added a run, are running or await a second one.
+func (r *Runner) begun() int {
+	n := r.Spent().Trials + len(r.running)
+	if r.firstOfPair() != nil {
+		n++
+	}
+	return n
+}
 
 // retryCrowded gives the sizes that Slurm rejected beside other trials another attempt, once those have ended.
 func (r *Runner) retryCrowded() {
