@@ -101,13 +101,15 @@ func (ev *evaluation) lacksBaselineRun(r runtimes) bool {
 func (ev *evaluation) orWitness(r runtimes) trial {
 	next, baseline := ev.trial, candidateIndex(ev.problem, ev.gate.Baseline())
 	awaitsBaseline := ev.unwitnessed && baseline >= 0 && !slices.Contains(ev.withheld, ev.gate.Baseline())
-	if goesOn := !next.Stop && next.Next >= 0; goesOn || len(ev.claims) > 0 {
-		next.isWitness = goesOn && awaitsBaseline && next.Next == baseline
-		return next
-	}
 	witness := func(candidate int, purpose string) trial {
 		reason := fmt.Sprintf("no size has been clearly faster than another, so %s shows whether %s", ev.configuration(candidate), purpose)
 		return trial{Trial: policy.Trial{Next: candidate, RunnerUp: -1, Reason: reason}, forecasts: next.forecasts, byStages: next.byStages, isWitness: true}
+	}
+	if goesOn := !next.Stop && next.Next >= 0; goesOn || len(ev.claims) > 0 {
+		if next.isWitness = goesOn && awaitsBaseline && next.Next == baseline; next.isWitness && !next.checksBaseline {
+			next.Reason = witness(baseline, "the trials have done the job's work").Reason
+		}
+		return next
 	}
 	if awaitsBaseline {
 		return witness(baseline, "the trials have done the job's work")

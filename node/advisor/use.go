@@ -19,7 +19,8 @@ func (t *evidence) fixedBusyCores() float64 {
 }
 
 // withBusyCores omits the candidates with fewer cores than a job keeps busy on every size. Such a job has ignored its size, and
-// would be slower if it really got so few. If no candidate has enough, the largest remain.
+// would be slower if it really got so few. If no candidate has enough, the largest remain. If only speed counts, each machine type
+// keeps just its smallest size with enough, since noise alone would favour a larger one.
 func (t *evidence) withBusyCores(all []search.Candidate) []search.Candidate {
 	busy := t.fixedBusyCores()
 	if busy == 0 || len(all) == 0 {
@@ -30,7 +31,16 @@ func (t *evidence) withBusyCores(all []search.Candidate) []search.Candidate {
 	}
 	largest := slices.MaxFunc(all, func(a, b search.Candidate) int { return cmp.Compare(cores(a), cores(b)) })
 	needed := min(doubt.CoresFor(busy), cores(largest))
-	return slices.DeleteFunc(slices.Clone(all), func(c search.Candidate) bool { return cores(c) < needed && c.Configuration != t.compared })
+	seeksSpeed, hasEnough := t.goal.Objective() == search.Runtime && !t.goal.IsStudy(), map[string]bool{}
+	var kept []search.Candidate
+	for _, c := range all { // those of a machine type are sorted by size
+		name := c.Configuration.MachineType
+		if isUseful := cores(c) >= needed && !(seeksSpeed && hasEnough[name]); isUseful || c.Configuration == t.compared {
+			kept = append(kept, c)
+		}
+		hasEnough[name] = cores(c) >= needed
+	}
+	return kept
 }
 
 // withoutIdleGain applies the engine's limit for jobs with idle cores to the forecasts of another model.

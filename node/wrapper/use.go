@@ -84,7 +84,7 @@ func (j *Job) meterFor(c command) *meter.Meter {
 
 // addUse completes a report that has its runtime.
 func addUse(r *karasuv1.FinishRunRequest, end ending) {
-	measured := cmp.Or(end.onSlurm, &Ending{WallSeconds: r.GetRuntimeSeconds(), Timing: model.Timing(r.GetTiming()), Local: end.local})
+	measured := cmp.Or(end.onSlurm, &Ending{WallSeconds: r.GetRuntimeSeconds(), StatedSeconds: r.GetBilledSeconds(), Timing: model.Timing(r.GetTiming()), Local: end.local})
 	size := model.Configuration{MachineType: r.GetConfiguration().GetMachineType(), ScaleOut: int(r.GetConfiguration().GetScaleOut())}
 	r.Use = wire.FromUse(measured.Use(size))
 }

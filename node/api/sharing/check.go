@@ -105,7 +105,7 @@ func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (
 			continue
 		}
 		if first := doubt.OfFirstTrial(&trials[i], counted); first != nil { // it explains any shape of the curve
-			v.Doubts = append(first, slices.DeleteFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == doubt.SameCores })...)
+			v.Doubts = slices.Concat(first, slices.DeleteFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == doubt.SameCores }))
 			break
 		}
 		if why != history.TooSlow {

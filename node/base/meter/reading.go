@@ -1,6 +1,8 @@
 // Package meter measures what a command and all of its descendants consume on this machine, and says what that shows.
 package meter
 
+import "github.com/karasu-project/karasu/model"
+
 // Reading is the result of a meter. A figure of 0 is unknown. It can be stored as JSON.
 type Reading struct {
 	// CPUSeconds includes processes whose parent has ended. PeakBytes counts shared memory once.
@@ -30,8 +32,6 @@ const (
 const (
 	// shortestSeconds is the runtime below which the start of a process outweighs whatever it does.
 	shortestSeconds = 0.2
-	// minThreads separates a program that mostly waits for its disk from a client that polls a service.
-	minThreads = 0.25
 	// clearlyMore is the ratio of two numbers of threads that is beyond noise.
 	clearlyMore = 1.25
 )
@@ -46,7 +46,7 @@ func (r Reading) PlaceOf(seconds float64) Place {
 		return Elsewhere
 	case seconds < shortestSeconds:
 		return Unknown
-	case r.Threads(seconds) < minThreads:
+	case r.Threads(seconds) < model.MinBusyCores:
 		return Elsewhere
 	}
 	return Here

@@ -38,6 +38,7 @@ func TestWhereAJobWasDone(t *testing.T) {
 		"a serial program":           {Reading{CPUSeconds: 9.9}, 10, Here},
 		"one on a crowded machine":   {Reading{CPUSeconds: 1, WaitSeconds: 9}, 10, Here},
 		"a client":                   {Reading{CPUSeconds: 0.03}, 14, Elsewhere},
+		"one that prepares its job":  {Reading{CPUSeconds: 3, WaitSeconds: 2}, 15, Elsewhere},
 		"a stated runtime":           {Reading{CPUSeconds: 0.002}, 1260, Elsewhere},
 		"the first ranks of several": {Reading{CPUSeconds: 20, HasOtherHosts: true}, 10, Elsewhere},
 		"a command that has no job":  {Reading{CPUSeconds: 0.001}, 0.002, Unknown},

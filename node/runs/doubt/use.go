@@ -77,6 +77,6 @@ func Explain(doubts []Doubt, work *Work, fixedBusyCores float64) []Doubt {
 	if fixedBusyCores == 0 {
 		return doubts
 	}
-	finding := fmt.Sprintf("the job kept %.1f cores busy on every size, so more do not help", fixedBusyCores)
+	finding := fmt.Sprintf("the job kept at most %.1f cores busy on every size, so more do not help", fixedBusyCores)
 	return append(doubts, Doubt{Kind: SameCores, Finding: finding})
 }

@@ -39,7 +39,9 @@ func (f *Forecaster) IdleFloor(c model.Configuration) (seconds float64) {
 // The latest run must show that, since older ones may have been measured in another way.
 func (f *Forecaster) leavesCoresIdle(a *anchor) bool {
 	node := f.job.Machine(a.on).Resources
-	isBusy := func(r *history.Run) bool { return r.BusyCores() >= model.IdleShare*f.job.VCPUs(a.on) }
+	isBusy := func(r *history.Run) bool { // only its allocation shows the CPUs of a machine type that has no name
+		return r.BusyCores() >= model.IdleShare*max(f.job.VCPUs(a.on), float64(r.Allocation.CPUs))
+	}
 	return a.runs[len(a.runs)-1].BusyCoresOfOneNode(node) > 0 && !slices.ContainsFunc(a.runs, isBusy)
 }
 

@@ -93,6 +93,12 @@ func (c runsShowCmd) human(w *bytes.Buffer, run *karasuv1.Run, e *karasuv1.Execu
 		line("size", report.Configuration(run.GetConfiguration()))
 		line("start", startOf(run))
 		line("runtime", report.Seconds(run.GetRuntimeSeconds()))
+		if seconds := run.GetUse().GetCpuSeconds(); seconds > 0 {
+			line("CPU time", report.Seconds(seconds))
+		}
+		if peak := run.GetUse().GetPeakBytes(); peak > 0 {
+			line("peak memory", report.Memory(peak))
+		}
 		line("outcome", report.Outcome(run.GetOutcome()))
 		line("input", report.Size(run.GetWorkload().GetInputBytes()))
 		line("utilisation", report.Metrics(run.GetMetrics()))

@@ -24,8 +24,8 @@ func (c searchRunCmd) changesSizes(state *karasuv1.SearchState) bool {
 	return len(c.asked.GetScaleOuts()) > 0 && len(state.GetClaims()) == 0 && slices.Equal(changedFlags(c.asked, state.GetSettings()), []string{"--nodes"})
 }
 
-// changeSizes continues a search with the command's sizes. It keeps its trials and its limits. A study that gets larger sizes
-// also keeps its smaller candidates.
+// changeSizes continues a search with the command's sizes. It keeps its trials and its limits. A study keeps the measured sizes
+// below its largest, since its result and its reason must agree with them. If it gets larger sizes, it also keeps its smaller candidates.
 func (c searchRunCmd) changeSizes(a *cmdutil.App, launcher *wrapper.Launcher, journal *wrapper.Journal, state *karasuv1.SearchState) (*karasuv1.SearchState, error) {
 	begun, sizes := state.GetSettings(), slices.Clone(c.asked.GetScaleOuts())
 	measured := report.MeasuredPoints(state.GetScaling())
@@ -33,6 +33,11 @@ func (c searchRunCmd) changeSizes(a *cmdutil.App, launcher *wrapper.Launcher, jo
 	for _, point := range state.GetScaling().GetPoints() {
 		if extendsStudy && point.GetNodes() < slices.Min(c.asked.GetScaleOuts()) {
 			sizes = append(sizes, point.GetNodes())
+		}
+	}
+	for _, step := range state.GetSteps() {
+		if n := step.GetRun().GetConfiguration().GetScaleOut(); isStudy(begun) && n < slices.Max(sizes) {
+			sizes = append(sizes, n)
 		}
 	}
 	settings := proto.CloneOf(begun)

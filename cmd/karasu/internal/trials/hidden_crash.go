@@ -178,7 +178,9 @@ func (t *trial) applyCrash() {
 	}
 	end := &t.ending
 	end.Kind, end.Confirmed, end.Note = wrapper.Failed, false, "the program crashed, although its script succeeded"
-	end.StatedSeconds, end.Timing = 0, model.TimingUnstated
+	if t.IsSlurmJob { // any other has only its stated runtime to show what it has cost
+		end.StatedSeconds, end.Timing = 0, model.TimingUnstated
+	}
 }
 
 // reviseCrashes corrects the runs of earlier trials whose errors a new trial has explained.
