@@ -54,7 +54,7 @@ func goalCases() map[string]*karasuv1.SearchSettings {
 
 // A flag reaches the daemon only as a field of the settings.
 func TestEveryPartOfAGoalHasACase(t *testing.T) {
-	noGoal := []string{"host", "method", "seed", "pricing", "production_runs", "machine_types_assumed", "scale_outs_assumed"}
+	noGoal := []string{"host", "method", "seed", "pricing", "production_runs", "machine_types_assumed", "scale_outs_assumed", "scale_outs_from_cores"}
 	covered := &karasuv1.SearchSettings{}
 	for _, s := range goalCases() {
 		proto.Merge(covered, s)

@@ -135,11 +135,11 @@ func TestOpeningAJobsPageAsksNoPeer(t *testing.T) {
 	}
 }
 
-// storeDoubtfulJob adds a job that is slower on more nodes, and ran last on 16.
+// storeDoubtfulJob adds a job that ran last on 16 nodes, and is far faster on fewer.
 func (d *daemon) storeDoubtfulJob(t *testing.T, job string) {
 	runs := daily(job, 0, 4, 0)
 	for i := range runs {
-		runs[i].Configuration.ScaleOut, runs[i].RuntimeSeconds = 2<<i, 500*math.Pow(2, float64(i))
+		runs[i].Configuration.ScaleOut, runs[i].RuntimeSeconds = 2<<i, []float64{500, 520, 540, 4000}[i]
 	}
 	d.store(t, runs)
 }

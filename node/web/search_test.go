@@ -32,15 +32,15 @@ func (d *daemon) testSearch(t *testing.T, b *browser) {
 	claimed := call(t, d.api.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: job, Claim: true}).GetSuggestion()
 	b.see("#status", "waiting for 1 trial")
 	call(t, d.api.ReportRun, &karasuv1.ReportRunRequest{Job: job, Configuration: claimed.GetPrediction().GetConfiguration(), Abandon: true})
-	for nodes, seconds := range map[uint32]float64{4: 2250, 16: 1800} {
+	for nodes, seconds := range map[uint32]float64{4: 2400, 16: 1800} {
 		c := &karasuv1.Configuration{MachineType: "m5.xlarge", ScaleOut: nodes}
 		call(t, d.api.ReportRun, &karasuv1.ReportRunRequest{Job: job, Configuration: c, RuntimeSeconds: seconds, Outcome: karasuv1.Outcome_OUTCOME_OK})
 	}
 	call(t, d.api.NextConfiguration, &karasuv1.NextConfigurationRequest{Job: job, AtLimit: true})
 	b.see("#status", "Why it stopped", "was stopped with its best size")
 	b.see("#best", "Result", "16 × m5.xlarge")
-	b.see("#spent", "$2.02", "2 trials") // 10.5 node hours at $0.192
-	b.see("#trials", "37 min 30 s", "too slow")
+	b.see("#spent", "$2.05", "2 trials") // 10.7 node hours at $0.192
+	b.see("#trials", "40 min", "too slow")
 	b.see("#curve .legend", "80% interval", "Deadline")
 	b.see("#history", "Best cost so far", "Missed the goal")
 	b.await("$(%q)", `#curve [data-tip^="8 × m5.xlarge"][data-tip*="80%"]`)

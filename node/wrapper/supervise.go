@@ -144,9 +144,7 @@ func (s *supervisor) run(ctx context.Context, job *Job) Ending {
 		case <-p.done:
 			return s.ownEnding()
 		case <-limit:
-			if !s.order.StopsOnlyHere || s.meter != nil && s.meter.PlaceSoFar() != meter.Elsewhere {
-				return s.cutShort(Stopped, syscall.SIGTERM)
-			}
+			return s.cutShort(Stopped, syscall.SIGTERM)
 		case i := <-s.instructions:
 			limit = s.after(i.StopAfterSeconds)
 		case signal := <-s.signals:

@@ -32,8 +32,6 @@ type Launch struct {
 	Configuration *karasuv1.Configuration
 	// StopAfterSeconds is as in [Trial.StopAfter].
 	StopAfterSeconds float64
-	// StopsOnlyHere is true if that limit holds only for a command that works on this machine. Ending a launcher could leave its machines rented.
-	StopsOnlyHere bool
 	// Supervisor is a command that calls [Supervise] with one more argument.
 	Supervisor []string
 	// Stdin is nil, or a regular file that each trial reads from its beginning.
@@ -52,8 +50,8 @@ type order struct {
 	Waits bool
 	// SetsType is true if the command has a placeholder for the machine type.
 	SetsType bool `json:",omitempty"`
-	// MayWorkHere is true if the command is measured. StopsOnlyHere is as in [Launch].
-	MayWorkHere, StopsOnlyHere bool `json:",omitempty"`
+	// MayWorkHere is true if the command is measured.
+	MayWorkHere bool `json:",omitempty"`
 	// Dir is the folder in which the command runs, or "" for that of the supervisor.
 	Dir string `json:",omitempty"`
 }
@@ -134,7 +132,7 @@ func (t *Trial) order(l Launch) order {
 	w := l.Workload
 	run := &karasuv1.BeginRunRequest{Job: w.GetJob(), RunId: t.ID(), Infrastructure: w.GetInfrastructure(), Algorithm: w.GetAlgorithm()}
 	o := order{Detached: l.Launcher.job.Detached, Waits: l.Launcher.Waits, SetsType: template(l.Launcher.Words).hasType()}
-	o.MayWorkHere, o.StopsOnlyHere = l.Launcher.job.mayWorkHere(l.Launcher.command), l.StopsOnlyHere
+	o.MayWorkHere = l.Launcher.job.mayWorkHere(l.Launcher.command)
 	o.invocation = l.Launcher.build(&karasuv1.FinishRunRequest{Run: run, Configuration: l.Configuration}, t.path(eventsDir))
 	o.Env = append(environmentOf(l.Launcher.command, l.Configuration), "KARASU_JOB="+w.GetJob(), "KARASU_TRIAL="+t.ID(),
 		runtimeVariable+"="+t.path(runtimeFile), abortVariable+"="+t.path(abortFile))

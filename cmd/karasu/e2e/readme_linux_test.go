@@ -32,7 +32,8 @@ func TestManualReadmeIsShortAndLeadsWithAResult(t *testing.T) {
 	}
 }
 
-// The example prints exactly what the README shows, apart from the measured figures.
+// The example prints exactly what the README shows, apart from the measured figures. If other tests disturb it,
+// it prints more.
 func TestManualFirstExampleInTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
@@ -50,7 +51,13 @@ func TestManualFirstExampleInTerminal(t *testing.T) {
 	figures := regexp.MustCompile(`(?m)^(\dxrank) +\d.*%`)
 	got, want := figures.ReplaceAllString(s.outputs[0], "$1"), figures.ReplaceAllString(strings.Join(e.shown, "\n"), "$1")
 	got = regexp.MustCompile(`^karasu: created a personal home.*\n(?: .*\n)*`).ReplaceAllString(got, "") // only at its first use
-	if strings.TrimSpace(strings.ReplaceAll(got, "\r", "")) != want {
+	lines, shown := strings.Split(strings.TrimSpace(strings.ReplaceAll(got, "\r", "")), "\n"), strings.Split(want, "\n")
+	if strings.Contains(got, "other work") {
+		isShown := func(line string) bool { return line != "" && slices.Contains(shown, line) }
+		lines = slices.Compact(slices.DeleteFunc(lines, func(line string) bool { return !isShown(line) }))
+		shown = slices.DeleteFunc(shown, func(line string) bool { return line == "" })
+	}
+	if !slices.Equal(lines, shown) {
 		t.Errorf("the README shows:\n%s\nbut the command prints:\n%s", want, s.outputs[0])
 	}
 }

@@ -135,9 +135,10 @@ func TestAnApprovalThatHadEndedDoesNotEndAnInheritedHold(t *testing.T) {
 
 // Each case leaves the database as some release, or an interrupted upgrade from it, would.
 func TestFormerRulesApplyOnlyIfTheLastReleaseAppliedThem(t *testing.T) {
-	l := newLife("job", 1, func(l *life) { // it is superlinear only with its first trial, which releases up to 0.7.0 counted
+	l := newLife("job", 1, func(l *life) { // it is superlinear only with its slow trial, which releases up to 0.7.0 counted
+		l.runs(on(2), trial)
 		l.runs(on(1), trial, times(20), disregarded)
-		l.runs(on(2, 4, 8, 1), trial)
+		l.runs(on(4, 8, 1), trial)
 	})
 	id := doubt.Doubt{Kind: doubt.Superlinear}.ID(l.workload)
 	for name, c := range map[string]struct {

@@ -154,7 +154,12 @@ func (s *Service) sharedJobs(ctx context.Context, name string) ([]*sharedJob, er
 		return w.Reason != reasonRecovered && w.Reason != reasonUnlabelled(w.Workload.Job) && w.Reason != reasonOpenStudy
 	}
 	for _, w := range slices.Concat(preview.Withheld, slices.DeleteFunc(source.withheld, hasOwnState)) {
-		if j := byName[w.Workload.Job]; j != nil && !j.isRetracted {
+		j := byName[w.Workload.Job]
+		if j == nil || j.isRetracted {
+			continue
+		}
+		// A job that was measured again with labels keeps its earlier runs without them.
+		if hasLabelsSince := len(j.labelled) > 0 && !w.Workload.Topic().IsLabelled(); !hasLabelsSince || !j.awaitsApproval {
 			j.addReason(w.Reason)
 		}
 	}

@@ -272,16 +272,17 @@ func TestAVerdictOfTuningAloneRevisesTheRecords(t *testing.T) {
 }
 
 func TestAnUpgradeLiftsNoHold(t *testing.T) {
-	superlinearOnlyWithItsFirstTrial := func(l *life) {
+	superlinearOnlyWithItsSlowTrial := func(l *life) { // as the first trial, it would be a doubt today too
+		l.runs(on(2), trial)
 		l.runs(on(1), trial, times(20), disregarded)
-		l.runs(on(2, 4, 8, 1), trial)
+		l.runs(on(4, 8, 1), trial)
 	}
 	h := newHome(t)
-	h.store(newLife("old", 1, superlinearOnlyWithItsFirstTrial).steps)
+	h.store(newLife("old", 1, superlinearOnlyWithItsSlowTrial).steps)
 	h.upgrade(private.HoldsNeverStored, 0)
 	for range 2 { // the hold outlasts a restart, which holds nothing more
 		must(h.start().refresh(t.Context(), share.Flush))
-		h.store(newLife("new", 1, superlinearOnlyWithItsFirstTrial).steps)
+		h.store(newLife("new", 1, superlinearOnlyWithItsSlowTrial).steps)
 		if summary, _ := h.published("old"); summary != nil {
 			t.Errorf("the upgrade publishes %v", summary)
 		}

@@ -136,9 +136,6 @@ func pauseAfter(work func()) time.Duration {
 	return pauseFactor * time.Duration(after.Nano()-before.Nano())
 }
 
-// PlaceSoFar returns where the running command has worked until now.
-func (m *Meter) PlaceSoFar() Place { return m.read().PlaceOf(time.Since(m.start).Seconds()) }
-
 // Stop returns the reading, once the command has been waited for.
 func (m *Meter) Stop(*os.ProcessState) Reading {
 	close(m.stop)

@@ -13,9 +13,6 @@ func New(Detail) *Meter { return new(Meter) }
 // Follow does nothing.
 func (*Meter) Follow(int) {}
 
-// PlaceSoFar cannot tell.
-func (*Meter) PlaceSoFar() Place { return Unknown }
-
 // Stop returns the reading for a command that has ended in a state, which may be nil.
 func (*Meter) Stop(state *os.ProcessState) Reading {
 	if state == nil {

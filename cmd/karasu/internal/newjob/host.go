@@ -121,7 +121,8 @@ func LabelSearch(a *cmdutil.App, asked *karasuv1.SearchSettings, state *karasuv1
 		return int(step.GetRun().GetConfiguration().GetScaleOut()) > thisHost().Cores
 	}
 	hasWorkedHere := stored.GetHost() != "" || slices.ContainsFunc(steps, func(step *karasuv1.SearchStep) bool { return wasMeasuredHere(step.GetRun()) })
-	if !hasWorkedHere || !belongsOnHost(withGoal, steps[0].GetRun(), launcher) || slices.ContainsFunc(steps, exceedsCores) {
+	mayBeLauncher := !hasWorkedHere && launcher.NamesScript()
+	if mayBeLauncher || !belongsOnHost(withGoal, steps[0].GetRun(), launcher) || slices.ContainsFunc(steps, exceedsCores) {
 		return false, nil
 	}
 	if stored.GetHost() == "" { // the daemon then holds the job for its owner's review, since this machine is only a guess

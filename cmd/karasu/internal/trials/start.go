@@ -115,7 +115,6 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 func (r *Runner) launchOf(t *trial) wrapper.Launch {
 	launch := r.Launch
 	launch.Launcher, launch.Workload, launch.Configuration = r.Launcher, r.state.GetSettings().GetWorkload(), wire.FromConfiguration(t.Configuration)
-	launch.StopsOnlyHere = r.Limits.StopsAtCost
 	return launch
 }
 
