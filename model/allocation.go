@@ -25,6 +25,8 @@ type Allocation struct {
 	Unit string
 	// RunID is the ID that the run had before it got its allocation or another unit, or "". Only the daemon stores it.
 	RunID string
+	// IsStray is true for one of a few runs on a part of a node, in a job on whole nodes. Only the daemon stores it.
+	IsStray bool
 
 	// Part is what each of a table's ranks or workers had, such as 4cpu. Nodes is then 0 unless they fill their nodes.
 	Part string
@@ -90,7 +92,7 @@ func (a Allocation) Validate() error {
 	return cmp.Or(validateName("job ID", a.JobID), validateName("GPU type", a.GPUType))
 }
 
-// String returns the form that an export has, such as cpus=64&gpus=2&job_id=101&nodes=1. It omits the run's ID.
+// String returns the form that an export has, such as cpus=64&gpus=2&job_id=101&nodes=1. It omits what only the daemon stores.
 func (a Allocation) String() string {
 	values := url.Values{}
 	for name, count := range map[string]int{"nodes": a.Nodes, "cpus": a.CPUs} {

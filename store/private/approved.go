@@ -135,9 +135,11 @@ func (d *DB) Unapproved(ctx context.Context) (map[string]bool, error) {
 		return nil, err
 	}
 	out := make(map[string]bool)
-	for _, record := range d.jobs.changing() {
-		out[record.GetJob()] = true
-		out[cmp.Or(record.GetPendingMove().GetToJob(), record.GetJob())] = true
+	for _, record := range d.jobs.unfinished() {
+		if isChanging(record) || record.GetPendingSizes() { // unchecked sizes are still in one unit
+			out[record.GetJob()] = true
+			out[cmp.Or(record.GetPendingMove().GetToJob(), record.GetJob())] = true
+		}
 	}
 	if approved.All && len(approved.Suspended) == 0 {
 		return out, nil

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -36,7 +35,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 		return 0, 0, fmt.Errorf("%w: %d runs in one request, at most %d", ErrBatchTooLarge, len(ids), MaxBatch)
 	}
 	jobs := map[string]bool{}
-	err = d.update(func(t *indexTxn) error {
+	unchecked, err := d.updateUnchecked(func(t *indexTxn) error {
 		gone := make(map[string]bool, len(ids))
 		for _, id := range ids {
 			raw, err := findID(t.Txn, id)
@@ -68,7 +67,7 @@ func (d *DB) DeleteRuns(ctx context.Context, ids []string) (runs, searches int, 
 	if runs > 0 {
 		d.kv.Notify()
 	}
-	return runs, searches, d.resizeJobs(ctx, slices.Collect(maps.Keys(jobs))...)
+	return runs, searches, d.resizeJobs(ctx, unchecked...)
 }
 
 // findID returns the only ID, of a run or an execution, that begins with the digits.

@@ -169,7 +169,7 @@ func (l *lab) state(jobs ...string) string {
 	var lines []string
 	for _, job := range jobs {
 		for _, r := range l.runs(job) {
-			lines = append(lines, fmt.Sprintln(job, r.Allocation.JobID, r.Start.Unix(), r.RuntimeSeconds, r.Configuration, r.Outcome, r.Timing))
+			lines = append(lines, fmt.Sprintln(job, r.Allocation.JobID, r.Start.Unix(), r.RuntimeSeconds, r.Configuration, r.Outcome, r.Timing, r.Allocation.IsStray))
 		}
 		lines = append(lines, fmt.Sprintln(job, l.doubts(job)))
 	}

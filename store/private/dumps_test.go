@@ -152,7 +152,10 @@ func TestAChangeOfUnitIsResumedAndKeepsItsRuns(t *testing.T) {
 	}
 	l.load(dumpOf(rows...), labelled())
 	before := l.runs("md")
-	l.load(dumpOf(dumpRow{id: "9999", partition: "ampere", minute: 9999, seconds: 8000, nodes: 1, cpus: 8, gpus: 1}), labelled())
+	smaller := dumpRow{id: "9998", partition: "ampere", minute: 9998, seconds: 8000, nodes: 1, cpus: 8, gpus: 1}
+	again := smaller
+	again.id, again.minute = "9999", 9999
+	l.load(dumpOf(smaller, again), labelled())
 	inGPUs := model.Configuration{MachineType: "ampere-8cpu-1gpu", ScaleOut: 4}
 	for i, r := range l.runs("md")[:len(before)] {
 		if r.ID() != before[i].ID() || r.Configuration != inGPUs {

@@ -50,7 +50,7 @@ type jobImport struct {
 	added   []model.Run
 	revised []revision
 	// shapes are those of the job afterwards. changesUnit is true if some of its stored runs then need another size.
-	shapes      shapeCounts
+	shapes      allocation.Tally
 	changesUnit bool
 	// staysHeld is true if the job is in doubt for its curve, which the import may redraw.
 	staysHeld bool
@@ -73,7 +73,7 @@ func (p *importPlan) of(job string) *jobImport {
 }
 
 // Import stores runs, all or none, as [DB.AddRuns] does. A row that is a stored run adds to that run. If the
-// new runs change their job's unit, the others follow afterwards, and [DB.FinishChanges] completes that after an error.
+// new runs change their job's unit, the others follow afterwards, and [DB.FinishSizes] completes that after an error.
 func (d *DB) Import(ctx context.Context, in Import) (Imported, error) {
 	rows, err := validate(in.Runs)
 	if err := cmp.Or(ctx.Err(), err, validateInterruptions(in.Interrupted)); err != nil {
@@ -119,7 +119,7 @@ func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation
 		j.interrupted = append(j.interrupted, i)
 	}
 	for i := range rows {
-		rows[i].Allocation.RunID = ""
+		rows[i].Allocation.RunID, rows[i].Allocation.IsStray = "", false
 		if d.needsSizing(&rows[i]) {
 			plan.of(rows[i].Workload.Job)
 		}
@@ -224,7 +224,7 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	}
 	hadAllocations := d.jobs.get(j.job).GetAllocated()
 	var unsized []*model.Run
-	adopts, adoptsDump := false, false
+	adopts, adoptsDump, adoptsGPUs := false, false, false
 	for i := range j.added {
 		unsized = append(unsized, &j.added[i])
 	}
@@ -233,24 +233,27 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 		if !r.before.Allocation.IsKnown() && r.after.Allocation.IsKnown() {
 			adopts, adoptsDump = true, adoptsDump || r.after.Allocation.FromDump
 		}
-		shapes.add(&r.before, -1)
+		if before := r.before.Allocation; before.IsKnown() && !r.after.Allocation.FromDump && r.after.Allocation.GPUs > before.GPUs {
+			adoptsGPUs = true
+		}
+		shapes.Remove(&r.before)
 		if r.after.Configuration != r.before.Configuration || r.after.Workload.Topic() != r.before.Workload.Topic() {
 			unsized = append(unsized, &r.after)
 		} else {
-			shapes.add(&r.after, 1)
+			shapes.Add(&r.after)
 		}
 	}
 	if err := d.giveSizes(j.job, shapes, unsized); err != nil {
 		return err
 	}
 	for _, r := range unsized {
-		shapes.add(r, 1)
+		shapes.Add(r)
 	}
 	sizes, err := d.sizesOf(j.job, shapes)
 	if err != nil {
 		return err
 	}
-	j.shapes, j.changesUnit = shapes, changesUnit(sizes)
+	j.shapes, j.changesUnit = shapes, sizes.ChangeRuns()
 
 	contradicting := make([]*model.Run, len(corrections))
 	for i := range corrections {
@@ -260,14 +263,17 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 		return err
 	}
 
-	// The first runs that get an allocation may end a doubt that the user has never answered.
+	// Reading the same rows in a better way may end a doubt that the user has never answered.
 	getsFirstAllocations := adopts && !hadAllocations
-	adoptsDumpInPart := adoptsDump && shapes.someLackAllocation()
-	if mayRedrawCurve := j.changesUnit || adoptsDumpInPart; getsFirstAllocations && mayRedrawCurve {
+	isMereRepeat := len(j.added)+len(j.revised) == 0 && sizes.AddStray()
+	adoptsDumpInPart := adoptsDump && shapes.Has(lacksAllocation)
+	if mayRedrawCurve := j.changesUnit || adoptsDumpInPart; (getsFirstAllocations || adoptsGPUs || isMereRepeat) && mayRedrawCurve {
 		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
 	}
 	return err
 }
+
+func lacksAllocation(a model.Allocation) bool { return !a.IsKnown() }
 
 // needsSizing reports whether a row's size is derived, or its job has runs whose sizes are.
 func (d *DB) needsSizing(row *model.Run) bool {
@@ -275,13 +281,13 @@ func (d *DB) needsSizing(row *model.Run) bool {
 }
 
 // giveSizes gives some runs the sizes that they would have beside a job's shapes.
-func (d *DB) giveSizes(job string, shapes shapeCounts, runs []*model.Run) error {
+func (d *DB) giveSizes(job string, shapes allocation.Tally, runs []*model.Run) error {
 	if len(runs) == 0 {
 		return nil
 	}
 	sizes, err := d.sizesOf(job, shapes, runs...)
 	for _, r := range runs {
-		r.Configuration = cmp.Or(sizes[allocation.ShapeOf(r)], r.Configuration)
+		sizes.Apply(r)
 	}
 	return err
 }
@@ -289,7 +295,7 @@ func (d *DB) giveSizes(job string, shapes shapeCounts, runs []*model.Run) error 
 // store writes all but the new runs.
 func (j *jobImport) store(t *indexTxn) error {
 	record := t.record(j.job)
-	if isAllocated := j.shapes.someHaveAllocation(); isAllocated && !record.GetAllocated() || j.changesUnit {
+	if isAllocated := j.shapes.Has(model.Allocation.IsKnown); isAllocated && !record.GetAllocated() || j.changesUnit {
 		edited := t.editRecord(j.job)
 		edited.Allocated, edited.PendingSizes = true, edited.GetPendingSizes() || j.changesUnit
 	}

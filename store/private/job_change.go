@@ -51,7 +51,7 @@ func (d *DB) DeleteJob(ctx context.Context, job string) error {
 
 // FinishChanges completes the moves, deletions and changes of unit that were interrupted.
 func (d *DB) FinishChanges(ctx context.Context, pseudonyms Pseudonyms) (err error) {
-	for _, record := range d.jobs.changing() {
+	for _, record := range d.jobs.unfinished() {
 		switch {
 		case record.GetPendingDeletion():
 			err = errors.Join(err, d.finishDeletion(ctx, record.GetJob()))

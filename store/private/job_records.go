@@ -98,12 +98,12 @@ func (j *jobTable) pseudonym(id workloadID) string {
 	return j.pseudonyms[id]
 }
 
-// changing returns the records of the jobs whose move, deletion or change of unit has begun.
-func (j *jobTable) changing() (records []*karasuv1.StoredJob) {
+// unfinished returns the records of the jobs whose move or deletion has begun, or that await their sizes.
+func (j *jobTable) unfinished() (records []*karasuv1.StoredJob) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	for _, record := range j.records {
-		if isChanging(record) || record.GetPendingSizes() {
+		if isChanging(record) || awaitsSizes(record) {
 			records = append(records, record)
 		}
 	}

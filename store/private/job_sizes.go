@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -30,11 +31,13 @@ type sizer struct {
 	isHeld   func(ctx context.Context, job string) (bool, error)
 	// known has the shapes of recently imported jobs, so that each request of a long import need not read all runs.
 	known map[string]knownShapes
+	// finished counts the changes of unit that have been completed.
+	finished atomic.Uint64
 }
 
 type knownShapes struct {
 	revision uint64
-	shapes   shapeCounts
+	shapes   allocation.Tally
 }
 
 func newSizer() *sizer {
@@ -49,7 +52,7 @@ func (s *sizer) catalog() *catalog.Catalog {
 	return s.machines
 }
 
-func (s *sizer) remember(job string, revision uint64, shapes shapeCounts) {
+func (s *sizer) remember(job string, revision uint64, shapes allocation.Tally) {
 	const maxKnownJobs = 10_000
 	if len(s.known) >= maxKnownJobs {
 		clear(s.known)
@@ -71,28 +74,6 @@ func (d *DB) InterpretHolds(isHeld func(ctx context.Context, job string) (bool, 
 	d.sizing.isHeld = isHeld
 }
 
-// shapeCounts has the number of a job's runs with each shape.
-type shapeCounts map[allocation.Shape]int
-
-func (c shapeCounts) add(r *model.Run, n int) {
-	shape := allocation.ShapeOf(r)
-	if c[shape] += n; c[shape] <= 0 {
-		delete(c, shape)
-	}
-}
-
-func (c shapeCounts) some(isKnown bool) bool {
-	for shape := range c {
-		if shape.Allocation.IsKnown() == isKnown {
-			return true
-		}
-	}
-	return false
-}
-
-func (c shapeCounts) someHaveAllocation() bool { return c.some(true) }
-func (c shapeCounts) someLackAllocation() bool { return c.some(false) }
-
 // revisionOfJob changes whenever one of a job's runs does.
 func (d *DB) revisionOfJob(job string) (sum uint64) {
 	for _, e := range d.table.matching(Filter{Job: job}) {
@@ -102,40 +83,29 @@ func (d *DB) revisionOfJob(job string) (sum uint64) {
 }
 
 // shapesOf returns those of a job's stored runs. The caller may change the result.
-func (d *DB) shapesOf(ctx context.Context, job string) (shapeCounts, error) {
+func (d *DB) shapesOf(ctx context.Context, job string) (allocation.Tally, error) {
 	_, stored := d.sources(Filter{Job: job})
-	known, counted := d.sizing.known[job], 0
-	for _, n := range known.shapes {
-		counted += n
-	}
-	if known.shapes != nil && known.revision == d.revisionOfJob(job) && counted == stored {
-		return maps.Clone(known.shapes), nil
+	if known := d.sizing.known[job]; known.shapes != nil && known.revision == d.revisionOfJob(job) && known.shapes.Runs() == stored {
+		return known.shapes.Clone(), nil
 	}
 	runs, err := d.Runs(ctx, Filter{Job: job})
-	shapes := shapeCounts{}
+	shapes := allocation.Tally{}
 	for i := range runs {
-		shapes.add(&runs[i], 1)
+		shapes.Add(&runs[i])
 	}
 	return shapes, err
 }
 
 // sizesOf returns the sizes of a job that has some shapes and some further runs, beside its search and its tuning.
-func (d *DB) sizesOf(job string, stored shapeCounts, further ...*model.Run) (map[allocation.Shape]model.Configuration, error) {
-	all := maps.Clone(stored)
+func (d *DB) sizesOf(job string, shapes allocation.Tally, further ...*model.Run) (allocation.Placements, error) {
+	if len(further) > 0 {
+		shapes = shapes.Clone()
+	}
 	for _, r := range further {
-		all.add(r, 1)
+		shapes.Add(r)
 	}
 	stated, err := d.statedMachineTypes(job)
-	infrastructures := map[string]bool{}
-	for shape := range all {
-		infrastructures[shape.Infrastructure] = true
-	}
-	for infrastructure := range infrastructures {
-		for _, name := range stated {
-			all[allocation.Stating(infrastructure, name)] = 1
-		}
-	}
-	return allocation.Sizes(slices.Collect(maps.Keys(all)), d.sizing.catalog()), err
+	return shapes.Place(d.sizing.catalog(), stated...), err
 }
 
 // statedMachineTypes returns those in which a job's search and tuning have stored sizes, which no change of unit converts.
@@ -168,19 +138,63 @@ func readIfStored(t *kv.Txn, key []byte, message proto.Message) error {
 	return nil
 }
 
-func changesUnit(sizes map[allocation.Shape]model.Configuration) bool {
-	for shape, size := range sizes {
-		if size != shape.Size {
-			return true
-		}
-	}
-	return false
-}
-
 // mayDeriveSizes reports whether a job has allocations, or runs that may be on stand-ins.
 func (d *DB) mayDeriveSizes(job string) bool {
 	isUnlabelled := func(e *workloadEntry) bool { return e.names.Infrastructure == model.Unlabelled }
-	return d.jobs.get(job).GetAllocated() || slices.ContainsFunc(d.table.matching(Filter{Job: job}), isUnlabelled)
+	record := d.jobs.get(job)
+	return record.GetAllocated() || awaitsSizes(record) || slices.ContainsFunc(d.table.matching(Filter{Job: job}), isUnlabelled)
+}
+
+func awaitsSizes(record *karasuv1.StoredJob) bool {
+	return record.GetPendingSizes() || record.GetUncheckedSizes()
+}
+
+// updateUnchecked is [DB.update] for a change after which the other runs of a job may need another unit. That duty is
+// stored with the change, so that it outlasts a crash. It returns the jobs for [DB.resizeJobs].
+func (d *DB) updateUnchecked(change func(*indexTxn) error) (jobs []string, _ error) {
+	err := d.update(func(t *indexTxn) error {
+		if err := change(t); err != nil {
+			return err
+		}
+		jobs = nil
+		for _, e := range slices.Collect(maps.Values(t.changed)) {
+			job := e.names.Job
+			mayDeriveSizes := t.record(job).GetAllocated() || e.names.Infrastructure == model.Unlabelled || d.mayDeriveSizes(job)
+			if mayDeriveSizes && !slices.Contains(jobs, job) {
+				jobs, t.editRecord(job).UncheckedSizes = append(jobs, job), true
+			}
+		}
+		return nil
+	})
+	return jobs, err
+}
+
+// FinishSizes completes the changes of unit that an error has interrupted, such as a full disk.
+func (d *DB) FinishSizes(ctx context.Context) (err error) {
+	for _, record := range d.jobs.unfinished() {
+		if !isChanging(record) {
+			err = errors.Join(err, d.resizeJobs(ctx, record.GetJob()))
+		}
+	}
+	return err
+}
+
+// ReadInOneUnit calls a function that reads a job's runs, and again if they were changing their unit meanwhile.
+// It completes such a change first, or fails.
+func (d *DB) ReadInOneUnit(ctx context.Context, job string, read func() error) error {
+	job = model.NormalizeName(job)
+	finished := d.sizing.finished.Load()
+	if err := read(); err != nil {
+		return err
+	}
+	isSettled := !awaitsSizes(d.jobs.get(job)) && d.sizing.finished.Load() == finished
+	if isSettled || isChanging(d.jobs.get(job)) { // a move ends with the sizes
+		return nil
+	}
+	if err := d.resizeJobs(ctx, job); err != nil {
+		return fmt.Errorf("the runs of %q are changing their unit: %w", model.Clip(job), err)
+	}
+	return read()
 }
 
 // resizeJobs is [DB.resize] for those of some jobs that need it. It takes the lock itself.
@@ -203,34 +217,40 @@ func (d *DB) resize(ctx context.Context, job string) error {
 		return err
 	}
 	sizes, err := d.sizesOf(job, shapes)
-	if err != nil || !changesUnit(sizes) && !d.jobs.get(job).GetPendingSizes() {
-		return err
-	}
-	defer d.kv.Notify()
-	err = d.step(ctx, func(t *indexTxn) error {
-		record := t.editRecord(job)
-		record.Allocated, record.PendingSizes = true, true
-		respell(record, shapes, sizes)
-		return nil
-	})
-	if err == nil && changesUnit(sizes) {
-		err = d.eachBatch(ctx, job, func(t *indexTxn, runs []model.Run) error { return t.resizeRuns(job, runs, sizes) })
-	}
 	if err != nil {
 		return err
 	}
+	if sizes.ChangeRuns() {
+		defer d.kv.Notify()
+		err = d.step(ctx, func(t *indexTxn) error {
+			record := t.editRecord(job)
+			record.Allocated, record.PendingSizes = true, true
+			respell(record, shapes, sizes)
+			return nil
+		})
+		if err == nil {
+			err = d.eachBatch(ctx, job, func(t *indexTxn, runs []model.Run) error { return t.resizeRuns(job, runs, sizes) })
+		}
+	}
+	if err != nil || !awaitsSizes(d.jobs.get(job)) {
+		return err
+	}
+	if d.jobs.get(job).GetPendingSizes() {
+		d.sizing.finished.Add(1)
+		defer d.kv.Notify()
+	}
 	return d.step(ctx, func(t *indexTxn) error {
-		t.editRecord(job).PendingSizes = false
+		record := t.editRecord(job)
+		record.PendingSizes, record.UncheckedSizes = false, false
 		return nil
 	})
 }
 
-func (t *indexTxn) resizeRuns(job string, runs []model.Run, sizes map[allocation.Shape]model.Configuration) error {
+func (t *indexTxn) resizeRuns(job string, runs []model.Run, sizes allocation.Placements) error {
 	var revised []revision
 	for _, r := range runs {
-		if size, isDerived := sizes[allocation.ShapeOf(&r)]; isDerived && size != r.Configuration {
-			resized := r
-			if resized.Configuration = size; resized.ID() != r.ID() {
+		if resized := r; sizes.Apply(&resized) {
+			if resized.ID() != r.ID() {
 				resized.Allocation.RunID = r.ID()
 			}
 			revised = append(revised, revision{r, resized})
@@ -290,18 +310,14 @@ func (t *indexTxn) replaceMark(job string, old, next uint64) {
 
 // respell remembers the first name of each size that only changes its unit, as from 1xampere to 4xampere-8cpu-1gpu.
 // If the runs of one size part, each result is a new size with other runs, and has no earlier name.
-func respell(record *karasuv1.StoredJob, shapes shapeCounts, sizes map[allocation.Shape]model.Configuration) {
+func respell(record *karasuv1.StoredJob, shapes allocation.Tally, sizes allocation.Placements) {
 	type sizeSet = map[model.Configuration]bool
 	targets := map[model.Configuration]sizeSet{}
 	for shape := range shapes {
 		if targets[shape.Size] == nil {
 			targets[shape.Size] = sizeSet{}
 		}
-		size, isDerived := sizes[shape]
-		if !isDerived {
-			size = shape.Size
-		}
-		targets[shape.Size][size] = true
+		targets[shape.Size][cmp.Or(sizes[shape].Size, shape.Size)] = true
 	}
 	first := firstSizes(record)
 	for _, old := range slices.SortedFunc(maps.Keys(targets), compareSizes) {

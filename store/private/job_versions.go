@@ -54,11 +54,11 @@ func inheritedDoubts(old, r *model.Run) model.Doubts {
 // SetDoubts replaces the doubts of some runs, by their whole IDs. It skips IDs that no run has.
 func (d *DB) SetDoubts(ctx context.Context, doubts map[string]model.Doubts) error {
 	defer d.kv.Notify()
-	jobs := map[string]bool{}
+	var jobs []string
 	for batch := range slices.Chunk(slices.Sorted(maps.Keys(doubts)), amendedPerBatch) {
-		err := d.update(func(t *indexTxn) error {
+		unchecked, err := d.updateUnchecked(func(t *indexTxn) error {
 			for _, id := range batch {
-				if err := amendRun(t, id, func(r *model.Run) { r.Doubts, jobs[r.Workload.Job] = doubts[id], true }); err != nil {
+				if err := amendRun(t, id, func(r *model.Run) { r.Doubts = doubts[id] }); err != nil {
 					return err
 				}
 			}
@@ -67,6 +67,7 @@ func (d *DB) SetDoubts(ctx context.Context, doubts map[string]model.Doubts) erro
 		if err != nil {
 			return err
 		}
+		jobs = append(jobs, unchecked...)
 	}
-	return d.resizeJobs(ctx, slices.Sorted(maps.Keys(jobs))...)
+	return d.resizeJobs(ctx, slices.Compact(slices.Sorted(slices.Values(jobs)))...)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/internal/kv"
 )
 
@@ -22,15 +23,15 @@ const sizeWithoutGPUsField = 181
 // MigrateSizesWithoutGPUs turns the two sizes of such a run into its allocation. The run keeps its ID and its size.
 // A job is left alone if those allocations lack what made it count GPUs, since its next import would change its unit.
 func (d *DB) MigrateSizesWithoutGPUs(ctx context.Context, progress func(done, total int)) error {
-	shapes, allocations := map[string]shapeCounts{}, map[string][]model.Allocation{}
+	shapes, allocations := map[string]allocation.Tally{}, map[string][]model.Allocation{}
 	err := d.kv.View(func(t *kv.Txn) error {
 		return t.Each([]byte{runPrefix}, func(key, value []byte) error {
 			r, isConverted := withAllocation(key, value)
 			job := r.Workload.Job
 			if shapes[job] == nil {
-				shapes[job] = shapeCounts{}
+				shapes[job] = allocation.Tally{}
 			}
-			shapes[job].add(&r, 1)
+			shapes[job].Add(&r)
 			if isConverted {
 				allocations[job] = append(allocations[job], r.Allocation)
 			}
@@ -42,7 +43,7 @@ func (d *DB) MigrateSizesWithoutGPUs(ctx context.Context, progress func(done, to
 	}
 	for i, job := range slices.Sorted(maps.Keys(allocations)) {
 		sizes, err := d.sizesOf(job, shapes[job])
-		if err == nil && !changesUnit(sizes) {
+		if err == nil && !sizes.ChangeRuns() {
 			err = d.storeAllocations(ctx, job, allocations[job])
 		}
 		if err != nil {

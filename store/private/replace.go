@@ -44,21 +44,19 @@ func (d *DB) ReplaceRuns(ctx context.Context, replacements []Replacement) (Repla
 		return Replaced{}, err
 	}
 	var done Replaced
-	var jobs []string
-	err = d.update(func(t *indexTxn) (err error) {
+	hasChanged := false
+	unchecked, err := d.updateUnchecked(func(t *indexTxn) (err error) {
 		done, err = replaceRuns(t, clean)
-		for _, e := range t.changed {
-			jobs = append(jobs, e.names.Job)
-		}
+		hasChanged = len(t.changed) > 0
 		return err
 	})
 	if err != nil {
 		return Replaced{}, err
 	}
-	if len(jobs) > 0 {
+	if hasChanged {
 		d.kv.Notify()
 	}
-	return done, d.resizeJobs(ctx, slices.Compact(slices.Sorted(slices.Values(jobs)))...)
+	return done, d.resizeJobs(ctx, unchecked...)
 }
 
 // validateReplacements returns the replacements with their runs normalised.

@@ -27,24 +27,25 @@ func (d *DB) runsToMatch(ctx context.Context, job string, rows []model.Run, inte
 	if err != nil || len(stored) == 0 {
 		return nil, err
 	}
-	all := maps.Clone(stored)
+	all := stored.Clone()
 	for i := range rows {
-		all.add(&rows[i], 1)
+		all.Add(&rows[i])
 	}
 	sizes, err := d.sizesOf(job, all)
 	if err != nil {
 		return nil, err
 	}
-	mixesAllocations := all.someHaveAllocation() && all.someLackAllocation()
+	mixesAllocations := all.Has(model.Allocation.IsKnown) && all.Has(lacksAllocation) ||
+		all.Has(allocation.ListsGPUsBesideCores) && all.Has(func(a model.Allocation) bool { return !a.ListsGPUs })
 	for shape := range stored {
-		hasOtherID := shape.Allocation.FromDump || shape.HasEarlierID || cmp.Or(sizes[shape], shape.Size) != shape.Size
+		hasOtherID := shape.Allocation.FromDump || shape.HasEarlierID || cmp.Or(sizes[shape].Size, shape.Size) != shape.Size
 		if hasOtherID || mixesAllocations {
 			return d.runsAround(ctx, job, rows, nil)
 		}
 	}
 	ids := map[string]bool{}
 	for _, row := range rows {
-		row.Configuration = cmp.Or(sizes[allocation.ShapeOf(&row)], row.Configuration)
+		sizes.Apply(&row)
 		ids[row.ID()] = true
 	}
 	err = d.kv.View(func(t *kv.Txn) error {

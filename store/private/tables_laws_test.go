@@ -41,6 +41,7 @@ func generateCountedTable(seed int) countedTable {
 		{"gpus", "ampere", func() (string, int) { n := pick(1, 4, 6, 8, 16); return fmt.Sprint(n), n }},
 		{"nodes,gpus", "ampere", func() (string, int) { n := pick(1, 2, 4, 8, 16); return fmt.Sprintf("%d,%d", (n+3)/4, n), n }},
 		{"nodes,gpu", "ampere", func() (string, int) { n := pick(2, 4, 8, 12); return fmt.Sprintf("%d,%dx A100", (n+3)/4, n), n }},
+		{"cores,gpus", "ampere", func() (string, int) { n := pick(1, 2, 4, 8, 16); return fmt.Sprintf("%d,%d", 8*n, n), n }},
 		{"gpus,gpu", "", func() (string, int) {
 			n := pick(1, 2, 4)
 			return fmt.Sprintf("%d,%s", n, []string{"A100", "T4"}[c.IntN(2)]), n

@@ -37,7 +37,11 @@ func (t table) review(j stored, now time.Time) tableEffect {
 	if len(rows) == 0 || len(others) == 0 {
 		return tableEffect{shared: t.restatedRows(equal, counted)}
 	}
-	evidence := versions.Contradiction(rows, others)
+	var evidence string
+	// Dated rows are a history, in which one slow night is no change of the job. The drift filter finds a lasting one.
+	if isHistory := !slices.ContainsFunc(rows, func(r model.Run) bool { return r.Start.IsZero() }); !isHistory || t.replaces {
+		evidence = versions.Contradiction(rows, others)
+	}
 	borrowed, _ := partition(others, j.HasBorrowedLabels)
 	// A stored table that only gets its labels now keeps the study that has continued it.
 	hasOwnCurve := t.addsAny(rows) && versions.IsCurve(rows) && !j.HasBorrowedLabels(&rows[0])

@@ -188,6 +188,9 @@ func (s *Service) refreshOnce(ctx context.Context, trigger share.Trigger) (share
 	if err := s.retractAgain(ctx); err != nil {
 		return share.Refreshed{}, err
 	}
+	if err := s.private.FinishSizes(ctx); err != nil { // such a job is withheld, and the others go on
+		s.logger.WarnContext(ctx, "complete the change of a job's unit", "error", err)
+	}
 	source, err := s.reloadSource(ctx)
 	if err != nil || s.hold.Active() {
 		return share.Refreshed{}, err

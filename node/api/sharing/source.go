@@ -169,7 +169,11 @@ func (r *runSource) Runs(ctx context.Context, w model.Workload) ([]model.Run, er
 	if runs, isDoubtful := r.kept[w.Identity()]; isDoubtful {
 		return runs, nil
 	}
-	_, runs, err := r.service.runsOf(ctx, w)
+	var runs []model.Run
+	err := r.service.private.ReadInOneUnit(ctx, w.Job, func() (err error) {
+		_, runs, err = r.service.runsOf(ctx, w)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}

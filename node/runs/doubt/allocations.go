@@ -24,15 +24,19 @@ const (
 // OfAllocations returns the doubts about a workload's runs that their sizes cannot express. listedModel returns the
 // catalog's model of GPU for a machine type, or "".
 func OfAllocations(runs []model.Run, listedModel func(machineType string) string) (doubts []Doubt) {
-	if !slices.ContainsFunc(runs, func(r model.Run) bool { return r.Allocation.FromDump }) {
-		return nil
+	var checks []Doubt
+	switch {
+	case slices.ContainsFunc(runs, func(r model.Run) bool { return r.Allocation.FromDump }):
+		checks = []Doubt{
+			{Kind: OtherGPU, Finding: findOtherGPU(runs, listedModel)},
+			{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "dump", "NCPUS")},
+			{Kind: UncountedGPUs, Finding: findUncountedGPUs(runs)},
+			{Kind: KilledSteps, Finding: findKilledSteps(runs)},
+		}
+	case slices.ContainsFunc(runs, func(r model.Run) bool { return r.Allocation.CPUs > 0 && r.Allocation.GPUs > 0 }):
+		checks = []Doubt{{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "table", "COLUMN")}}
 	}
-	for _, d := range []Doubt{
-		{Kind: OtherGPU, Finding: findOtherGPU(runs, listedModel)},
-		{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs)},
-		{Kind: UncountedGPUs, Finding: findUncountedGPUs(runs)},
-		{Kind: KilledSteps, Finding: findKilledSteps(runs)},
-	} {
+	for _, d := range checks {
 		if d.Finding != "" {
 			doubts = append(doubts, d)
 		}
@@ -56,8 +60,9 @@ func findOtherGPU(runs []model.Run, listedModel func(string) string) string {
 	return ""
 }
 
-// findUnequalAllocations compares completed runs, whose difference would otherwise pass for noise.
-func findUnequalAllocations(runs []model.Run) string {
+// findUnequalAllocations compares completed runs, whose difference would otherwise pass for noise. Its remedy names
+// their source, and its column of CPUs.
+func findUnequalAllocations(runs []model.Run, source, column string) string {
 	type extremes struct{ fewestGPUs, mostGPUs, fewestCPUs, mostCPUs int }
 	bySize := map[model.Configuration]extremes{}
 	for i := range runs {
@@ -72,11 +77,11 @@ func findUnequalAllocations(runs []model.Run) string {
 		e = extremes{min(e.fewestGPUs, a.GPUs), max(e.mostGPUs, a.GPUs), min(e.fewestCPUs, a.CPUs), max(e.mostCPUs, a.CPUs)}
 		switch bySize[size] = e; {
 		case e.fewestGPUs != e.mostGPUs:
-			return fmt.Sprintf("runs on %s had several numbers of GPUs, %d and %d; give the catalog's machine type its GPUs, as karasu catalog slurm does, and import the dump again",
-				size, e.fewestGPUs, e.mostGPUs)
+			return fmt.Sprintf("runs on %s had several numbers of GPUs, %d and %d; give the catalog's machine type its GPUs, as karasu catalog slurm does, and import the %s again",
+				size, e.fewestGPUs, e.mostGPUs, source)
 		case e.mostGPUs > 0 && e.fewestCPUs > 0 && e.mostCPUs >= 2*e.fewestCPUs:
-			return fmt.Sprintf("runs on %s had several numbers of CPUs, %d and %d; if the job varies only those, import the dump again with --size NCPUS=cores",
-				size, e.fewestCPUs, e.mostCPUs)
+			return fmt.Sprintf("runs on %s had several numbers of CPUs, %d and %d; if the job varies only those, import the %s again with --size %s=cores",
+				size, e.fewestCPUs, e.mostCPUs, source, column)
 		}
 	}
 	return ""

@@ -82,7 +82,7 @@ func LoaderOf(from Source) *Loader {
 // Runs returns a job's latest stored runs, oldest first: enough for the job model and the backtest.
 func (l *Loader) Runs(ctx context.Context, name string) ([]model.Run, error) {
 	for n := job.MaxRuns; model.NormalizeName(name) != ""; {
-		runs, err := l.from.Runs(ctx, private.Filter{Job: name, Latest: n})
+		runs, err := l.inOneUnit(ctx, private.Filter{Job: name, Latest: n})
 		if err != nil || len(runs) != n || n == maxRuns || runs[0].Start.IsZero() {
 			return runs, err
 		}
@@ -93,6 +93,21 @@ func (l *Loader) Runs(ctx context.Context, name string) ([]model.Run, error) {
 		n = int(min(1.2*missing*float64(n), maxRuns))
 	}
 	return nil, nil
+}
+
+// inOneUnit reads the runs of one job, but never in the middle of a change of unit.
+func (l *Loader) inOneUnit(ctx context.Context, f private.Filter) (runs []model.Run, err error) {
+	db, derivesSizes := l.from.(interface {
+		ReadInOneUnit(ctx context.Context, job string, read func() error) error
+	})
+	if !derivesSizes {
+		return l.from.Runs(ctx, f)
+	}
+	err = db.ReadInOneUnit(ctx, f.Job, func() (err error) {
+		runs, err = l.from.Runs(ctx, f)
+		return err
+	})
+	return runs, err
 }
 
 // History returns the history of some of a job's runs. They come first, in the same order,

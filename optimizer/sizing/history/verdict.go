@@ -16,6 +16,7 @@ const (
 	EarlierVersion Verdict = "earlier-version"
 	Replaced       Verdict = "replaced"
 	Unchecked      Verdict = "unchecked"
+	Stray          Verdict = "stray"
 
 	// [OtherWorkOf] compares production with the trials.
 	OtherWork Verdict = "other-work"
@@ -49,6 +50,7 @@ var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	EarlierVersion: "belongs to an earlier version of the job",
 	Replaced:       "another measurement stands in its place",
 	Unchecked:      "its search has yet to check whether the job has changed",
+	Stray:          "one of a few runs on a part of a node, in a job on whole nodes",
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",
 	Excused:        "late or lost for another cause than its size",

@@ -835,7 +835,9 @@ type RunAllocation struct {
 	// What each of a table's ranks or workers had, such as 4cpu. The nodes are then 0 unless those fill them.
 	Part string `protobuf:"bytes,11,opt,name=part,proto3" json:"part,omitempty"`
 	// The table may count physical cores instead of vCPUs.
-	MayBeCores    bool `protobuf:"varint,12,opt,name=may_be_cores,json=mayBeCores,proto3" json:"may_be_cores,omitempty"`
+	MayBeCores bool `protobuf:"varint,12,opt,name=may_be_cores,json=mayBeCores,proto3" json:"may_be_cores,omitempty"`
+	// The run is one of a few on a part of a node, in a job on whole nodes, and does not count. Only the daemon sets it.
+	IsStray       bool `protobuf:"varint,13,opt,name=is_stray,json=isStray,proto3" json:"is_stray,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -950,6 +952,13 @@ func (x *RunAllocation) GetPart() string {
 func (x *RunAllocation) GetMayBeCores() bool {
 	if x != nil {
 		return x.MayBeCores
+	}
+	return false
+}
+
+func (x *RunAllocation) GetIsStray() bool {
+	if x != nil {
+		return x.IsStray
 	}
 	return false
 }
@@ -6997,7 +7006,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xc9\x02\n" +
+	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xe4\x02\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
@@ -7013,7 +7022,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	" \x01(\tR\x05runId\x12\x12\n" +
 	"\x04part\x18\v \x01(\tR\x04part\x12 \n" +
 	"\fmay_be_cores\x18\f \x01(\bR\n" +
-	"mayBeCores\"\x92\x01\n" +
+	"mayBeCores\x12\x19\n" +
+	"\bis_stray\x18\r \x01(\bR\aisStray\"\x92\x01\n" +
 	"\x12InterruptedAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12*\n" +

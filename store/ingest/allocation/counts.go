@@ -88,6 +88,10 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if node.Name != NodeOf(stored, machines).Name {
 		return false
 	}
+	if a, b := row.Allocation, stored.Allocation; ListsGPUsBesideCores(a) && !b.ListsGPUs || ListsGPUsBesideCores(b) && a.IsKnown() && !a.ListsGPUs {
+		// One of them was read without its column of GPUs.
+		return a.CPUs == b.CPUs || !b.IsKnown() && (describesAllocation(stored, a, node) || describesAllocation(stored, model.Allocation{CPUs: a.CPUs}, node))
+	}
 	if !row.Allocation.IsKnown() {
 		return row.Size == stored.Size || describesAllocation(row, stored.Allocation, node)
 	}
@@ -96,9 +100,13 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	}
 	// A stored size is outdated if the catalog has been corrected since, so the allocations must agree too.
 	own, other := withWholeNodes(row.Allocation, node), withWholeNodes(stored.Allocation, node)
-	hasOtherTotal := other.IsKnown() && (own.GPUs != other.GPUs || own.GPUs == 0 && own.CPUs != other.CPUs)
+	hasOtherCPUs := own.GPUs == 0 && own.CPUs != other.CPUs || differ(row.Allocation.CPUs, stored.Allocation.CPUs) && own.GPUs > 0
+	hasOtherTotal := other.IsKnown() && (own.GPUs != other.GPUs || hasOtherCPUs)
 	return countsAlike(row.Allocation, stored.Allocation) || !hasOtherTotal && describesAllocation(stored, row.Allocation, node)
 }
+
+// ListsGPUsBesideCores reports whether a row of a table has both.
+func ListsGPUsBesideCores(a model.Allocation) bool { return !a.FromDump && a.ListsGPUs && a.CPUs > 0 }
 
 func countsAlike(a, b model.Allocation) bool {
 	return a.Nodes == b.Nodes && a.CPUs == b.CPUs && a.GPUs == b.GPUs && a.Part == b.Part

@@ -58,8 +58,15 @@ func Merge(stored, row model.Run, replace bool, machines *catalog.Catalog) (merg
 	return merged, isContradicted
 }
 
-// Adopt returns a stored run with the allocation of its table's row, unless it has one. It keeps its ID and its size.
+// Adopt returns a stored run with the allocation of its table's row, unless it has one, or else with the GPUs
+// that it lacks. It keeps its ID and its size.
 func Adopt(stored, row model.Run) model.Run {
+	if a := &stored.Allocation; a.IsKnown() && !a.FromDump && ListsGPUsBesideCores(row.Allocation) {
+		if !a.ListsGPUs {
+			a.GPUs, a.ListsGPUs, a.Part, a.MayBeCores = row.Allocation.GPUs, true, "", false
+		}
+		a.Unit = cmp.Or(row.Allocation.Unit, a.Unit)
+	}
 	if stored.Allocation.IsKnown() || !row.Allocation.IsKnown() {
 		return stored
 	}
@@ -104,7 +111,7 @@ func corrected(r, row model.Run) model.Run {
 	if len(row.Workload.Arguments) > 0 {
 		w.Arguments = row.Workload.Arguments
 	}
-	row.Allocation.JobID, row.Allocation.RunID = r.Allocation.JobID, r.Allocation.RunID
+	row.Allocation.JobID, row.Allocation.RunID, row.Allocation.IsStray = r.Allocation.JobID, r.Allocation.RunID, r.Allocation.IsStray
 	r.Allocation = row.Allocation
 	return r
 }

@@ -113,10 +113,14 @@ func countsGPUs(name string) bool {
 // useGPUCounts adopts an unused column of GPUs beside the nodes. Like the counts in a model's cells, its own may be those
 // of each node or of all. If it leaves out some run's GPUs, it also stays among the columns that are checked for equal work.
 func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
+	if p.counted != nil {
+		t.useGPUsBesideCores(p, s, in)
+		return
+	}
 	at := slices.IndexFunc(p.names, func(name string) bool {
 		return countsGPUs(name) && (slices.Contains(p.ignored, name) || t.isDismissed(name))
 	})
-	sizeCountsNodes := p.counted == nil && p.dump == nil && t.opts.Reading.countsNodes()
+	sizeCountsNodes := p.dump == nil && t.opts.Reading.countsNodes()
 	hasNewColumn := at != absent && p.gpuCounts == nil
 	lacksNodeSizes := t.opts.NodeSize == nil
 	if !hasNewColumn || !sizeCountsNodes || lacksNodeSizes || p.isOnStandIns() {

@@ -40,6 +40,8 @@ type countColumn struct {
 	nodeSize      func(infrastructure, machineType string) NodeSize
 	// besideNodes is set if the table has nodes too, so that the count does not say how many a run had.
 	besideNodes bool
+	// gpus is nil unless the count is one of cores, and another column has the GPUs.
+	gpus *gpusBesideCores
 	// hasParts is set once a row has not filled its nodes.
 	hasParts bool
 	// halfNodes has the jobs whose counts may be physical cores, with the count that then fills a node.

@@ -55,7 +55,7 @@ func (p *plan) readSize(record []string, r *model.Run) (err error) {
 		r.Allocation.Nodes, r.Allocation.Part = 0, ""
 	}
 	r.Allocation.MayBeCores = c.halfNodes[r.Workload.Job] > 0
-	return nil
+	return p.addGPUs(record, node, &r.Allocation)
 }
 
 // countsPartsOf reports whether a run's machine type is a node of known size, of which the column counts parts.
@@ -90,8 +90,9 @@ func (p *plan) findAmbiguousCounts(s *sample) {
 		if errors.Join(row.err, totalErr, err) != nil {
 			continue
 		}
+		gpus, _ := p.gpusBesideCores(row.record, node)
 		switch half := perNode / allocation.ThreadsPerCore; {
-		case !c.mayCountPhysicalCores(node) || math.Mod(total, half) != 0:
+		case gpus > 0 || !c.mayCountPhysicalCores(node) || math.Mod(total, half) != 0:
 			isSettled[r.Workload.Job] = true
 		case math.Mod(total, perNode) != 0:
 			c.halfNodes[r.Workload.Job] = half

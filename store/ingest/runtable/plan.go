@@ -132,7 +132,7 @@ func (p *plan) continueFrom(earlier *plan) {
 		p.gpus.cellReadings = earlier.gpus.cellReadings
 	}
 	if p.counted != nil && earlier.counted != nil {
-		p.counted.hasParts, p.counted.halfNodes = earlier.counted.hasParts, earlier.counted.halfNodes
+		p.counted.hasParts, p.counted.halfNodes, p.counted.gpus = earlier.counted.hasParts, earlier.counted.halfNodes, earlier.counted.gpus
 	}
 }
 

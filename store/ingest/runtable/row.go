@@ -80,6 +80,9 @@ func (p *plan) positions() []int {
 	if p.gpuCounts != nil {
 		used = append(used, p.gpuCounts.at)
 	}
+	if p.readsGPUsBesideCores() {
+		used = append(used, p.counted.gpus.at)
+	}
 	if p.dump != nil {
 		used = append(used, p.dump.positions()...)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 // earlierReadings are the stored runs that other readings made of a table's rows, by what becomes of them.
@@ -201,7 +202,7 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	repeatsGuess := isSame && isGuessed && (wasLabelled || slices.Equal(stored.Doubts, row.Doubts))
 	confirmsGuess := isSame || countsGPUsOnSameNode(stored, row)
 	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
-	addsAllocation := repeatsGuess && row.Allocation.IsKnown() && !stored.Allocation.IsKnown()
+	addsAllocation := repeatsGuess && allocation.Adopt(stored, row).Allocation != stored.Allocation
 	switch {
 	case isSame && !wasGuessed && !isGuessed, addsGPUModel, addsAllocation:
 		return false

@@ -19,13 +19,13 @@ import (
 // stored runs, the command applies the same rules. What is stored does not depend on that.
 
 // jobShapes has the shapes of some runs of each job.
-type jobShapes map[string]map[allocation.Shape]bool
+type jobShapes map[string]allocation.Tally
 
 func (s jobShapes) add(r model.Run) {
 	if s[r.Workload.Job] == nil {
-		s[r.Workload.Job] = map[allocation.Shape]bool{}
+		s[r.Workload.Job] = allocation.Tally{}
 	}
-	s[r.Workload.Job][allocation.ShapeOf(&r)] = true
+	s[r.Workload.Job].Add(&r)
 }
 
 // sizedTable is a staged table whose rows have the sizes that they are stored with, or will be.
@@ -34,8 +34,8 @@ type sizedTable struct {
 	machines *catalog.Catalog
 	// derived has the rows whose sizes are derived, and stored the runs of their jobs once those have been read.
 	derived, stored jobShapes
-	// sizes has the results of [allocation.Sizes] for each job, and present those of [sizedTable.sizeOf].
-	sizes   map[string]map[allocation.Shape]model.Configuration
+	// sizes has the results of [allocation.Tally.Place] for each job, and present those of [sizedTable.sizeOf].
+	sizes   map[string]allocation.Placements
 	present map[jobShape]model.Configuration
 }
 
@@ -47,7 +47,7 @@ type jobShape struct {
 func newSizedTable(machines *catalog.Catalog) *sizedTable {
 	return &sizedTable{
 		machines: machines, derived: jobShapes{}, stored: jobShapes{},
-		sizes: map[string]map[allocation.Shape]model.Configuration{}, present: map[jobShape]model.Configuration{},
+		sizes: map[string]allocation.Placements{}, present: map[jobShape]model.Configuration{},
 	}
 }
 
@@ -93,13 +93,12 @@ func (t *sizedTable) readStored(a *cmdutil.App, hasJob func(string) bool) error 
 // sizeOf prefers the present size of a stored run with the same resources, since the table may be about to change its unit.
 func (t *sizedTable) sizeOf(job string, shape allocation.Shape) model.Configuration {
 	if t.sizes[job] == nil {
-		all := slices.AppendSeq(slices.Collect(maps.Keys(t.derived[job])), maps.Keys(t.stored[job]))
-		t.sizes[job] = allocation.Sizes(all, t.machines)
+		t.sizes[job] = t.stored[job].With(t.derived[job]).Place(t.machines)
 	}
 	if size, isKnown := t.present[jobShape{job, shape}]; isKnown {
 		return size
 	}
-	size := cmp.Or(t.sizes[job][shape], shape.Size)
+	size := cmp.Or(t.sizes[job][shape].Size, shape.Size)
 	var same []model.Configuration
 	for stored := range t.stored[job] {
 		if mayBeItsRun := !stored.WasStarted || !shape.Allocation.IsKnown(); mayBeItsRun && allocation.SameSize(shape, stored, t.machines) {
@@ -158,7 +157,7 @@ func (t *sizedTable) secondUnit() (job string, _ model.Configuration) {
 		hasParts := map[string]bool{}
 		for shape := range t.derived[job] {
 			part, isPart := catalog.ParsePart(t.sizeOf(job, shape).MachineType)
-			hasParts[part.Node] = isPart
+			hasParts[part.Node] = isPart && !t.sizes[job][shape].IsStray
 		}
 		var onNodes []model.Configuration
 		for stored := range t.stored[job] {

@@ -113,8 +113,10 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		if err != nil {
 			return err
 		}
+		plan.CountNodes(runs)
 		plan.SizeAsDump(runs)
 	}
+	plan.StatesUnits = true
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err

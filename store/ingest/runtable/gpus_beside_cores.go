@@ -1,0 +1,81 @@
+package runtable
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/store/ingest/internal/heading"
+)
+
+// A table of cores may also count each run's GPUs. They belong to its allocation, as in a dump, since the job would
+// otherwise be sent to machines without any.
+
+// gpusBesideCores is a column of GPUs in a table whose size counts cores.
+type gpusBesideCores struct {
+	at int
+	// arePerNode is true if the column's name says so. Otherwise it has totals, like that of the cores.
+	arePerNode bool
+	// unit is the [model.Allocation.Unit] of the rows. It is set if the user has named the cores as the size.
+	unit string
+}
+
+func (p *plan) readsGPUsBesideCores() bool { return p.counted != nil && p.counted.gpus != nil }
+
+// useGPUsBesideCores adopts an unused column of GPUs. If it leaves out some run's GPUs, as when the catalog lacks those of
+// its node, it also stays among the columns that are checked for equal work.
+func (t *Table) useGPUsBesideCores(p *plan, s *sample, in *partitioned) {
+	c := p.counted
+	at := slices.IndexFunc(p.names, func(name string) bool {
+		return countsGPUs(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
+	})
+	if at == absent || c.unit != heading.Cores || c.mappedToNodes || c.gpus != nil {
+		return
+	}
+	c.gpus = &gpusBesideCores{at: at, arePerNode: heading.PerNodeOf(p.names[at]) == heading.GPUs}
+	if isStated := t.opts.Reading.Size != "" && !t.account.Unconfirmed; isStated {
+		c.gpus.unit = model.CoreUnit
+	}
+	isUnread := func(record []string) bool {
+		r := model.Run{Workload: model.Workload{Infrastructure: p.infrastructureOf(record)}}
+		r.Configuration.MachineType = plainName(p.get(record, "machine_type"))
+		_, isKnown := p.gpusBesideCores(record, c.sizeOf(r))
+		return value(record, at) != "0" && (!isKnown || !c.countsPartsOf(r))
+	}
+	if !slices.ContainsFunc(s.runRecords(p), isUnread) {
+		p.ignored = slices.DeleteFunc(slices.Clone(p.ignored), func(other string) bool { return other == p.names[at] })
+	}
+	t.adopt(p, in)
+}
+
+// gpusBesideCores returns the count in a row's cell. It is unknown on a node for which the catalog has no GPUs.
+func (p *plan) gpusBesideCores(record []string, node NodeSize) (count int, isKnown bool) {
+	if !p.readsGPUsBesideCores() || node.GPUs == 0 {
+		return 0, false
+	}
+	cell := value(record, p.counted.gpus.at)
+	count, err := p.count(cell)
+	return count, err == nil || cell == "0"
+}
+
+// addGPUs completes the allocation of a row's cores. A count that fits on one node, beside cores that need several,
+// is that of each node if they cannot share it evenly. Otherwise it has two meanings, and the row is refused.
+func (p *plan) addGPUs(record []string, node NodeSize, a *model.Allocation) error {
+	gpus, isKnown := p.gpusBesideCores(record, node)
+	if !isKnown || a.ListsGPUs {
+		return nil
+	}
+	column := p.counted.gpus
+	nodes := max(a.Nodes, int(math.Ceil(float64(a.CPUs)/node.Cores)))
+	switch fitsOneNode := gpus <= int(node.GPUs); {
+	case column.arePerNode, fitsOneNode && gpus%nodes != 0:
+		gpus *= nodes
+	case fitsOneNode && nodes > 1 && gpus > 0:
+		name := p.names[column.at]
+		return fmt.Errorf("are %d, so %q may count the GPUs of each node or of all; add --size %s if it has the totals, or else rename it to gpus_per_node",
+			nodes, model.Clip(name), shellQuoted(name+"=gpus"))
+	}
+	a.GPUs, a.ListsGPUs, a.Part, a.Unit = gpus, true, "", column.unit
+	return nil
+}
