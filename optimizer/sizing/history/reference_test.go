@@ -29,7 +29,7 @@ var remedies = map[Verdict]string{
 	EarlierVersion: "None is needed. After a [rollback](../guides/job-changes.md#roll-back), use `karasu jobs set NAME --use-version N`.",
 	Replaced:       "None is needed. A row counts again if you import its table with `--replace`.",
 	Unchecked:      "Repeat `karasu search run`, which completes the check.",
-	Stray:          "None is needed for a test. Such runs count once they [decide the unit](input-formats.md#output-of-sacct).",
+	Stray:          "None is needed. [Further such runs](input-formats.md#output-of-sacct) make them count.",
 	Forgiven:       "None is needed. `karasu tune resume` has set the run aside, so that its size can be tried again.",
 	Restarted:      "Measure the size in a run that is not requeued or resized, and that reuses no [checkpoint](../guides/checkpoint.md#a-job-that-already-has-the-code).",
 	Ambiguous:      "Delete the run, and import it with its runtime or with times that state their offset from UTC.",
