@@ -48,7 +48,7 @@ func TestManualFirstExampleInTerminal(t *testing.T) {
 	fmt.Fprintf(&s.script, "cd; mkdir bin; ln -s %q bin/xz; PATH=$PWD/bin:$PATH; taskset -pc %s $$ >/dev/null\n", self, twoCores(t))
 	s.add(example{commands: e.commands})
 	s.run(t)
-	figures := regexp.MustCompile(`(?m)^(\dxrank) +\d.*%`)
+	figures := regexp.MustCompile(`(?m)^(\dxrank) +\d.*iB| +MEMORY`)
 	got, want := figures.ReplaceAllString(s.outputs[0], "$1"), figures.ReplaceAllString(strings.Join(e.shown, "\n"), "$1")
 	got = regexp.MustCompile(`^karasu: created a personal home.*\n(?: .*\n)*`).ReplaceAllString(got, "") // only at its first use
 	lines, shown := strings.Split(strings.TrimSpace(strings.ReplaceAll(got, "\r", "")), "\n"), strings.Split(want, "\n")
