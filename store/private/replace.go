@@ -110,8 +110,11 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 				record.Allocated, record.PendingSizes = true, true
 			}
 		}
+		if err := revive(t, r.Runs); err != nil {
+			return done, err
+		}
 		if r.KeepsOld {
-			if err := retire(t, found, r.Runs); err != nil {
+			if err := retire(t, found); err != nil {
 				return done, err
 			}
 			runs = append(runs, r.Runs...)
@@ -131,12 +134,20 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 	return done, err
 }
 
-// retire lets some rows count instead of the runs that they correct. A row that is itself stored as corrected counts again.
-func retire(t *indexTxn, old []oldRun, rows []model.Run) (err error) {
+// retire keeps the runs that rows correct from counting.
+func retire(t *indexTxn, old []oldRun) (err error) {
 	for _, r := range old {
 		err = errors.Join(err, amendRun(t, r.run.ID(), func(r *model.Run) { r.Doubts = r.Doubts.With(model.Doubt{Reason: model.DoubtReplaced}) }))
 	}
+	return err
+}
+
+// revive lets a correcting row count again if it is stored, and was itself corrected before.
+func revive(t *indexTxn, rows []model.Run) (err error) {
 	for i := range rows {
+		if rows[i].Doubts.Has(model.DoubtReplaced) {
+			continue
+		}
 		err = errors.Join(err, amendRun(t, rows[i].ID(), func(r *model.Run) { r.Doubts = r.Doubts.Without(model.DoubtReplaced) }))
 	}
 	return err

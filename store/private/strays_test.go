@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
@@ -84,6 +85,15 @@ func TestSmallRunsInAnyOrderGiveOneCurve(t *testing.T) {
 	}
 	if withStrays == 0 {
 		t.Error("no generated job has a stray run")
+	}
+}
+
+func TestAStudyOfCoresBesideOneGPUKeepsItAndIsInDoubt(t *testing.T) {
+	t.Parallel()
+	l, o := newLab(t), runtable.Options{Defaults: labelled().Defaults, Reading: runtable.Reading{Size: "cores", SizeUnit: "cores"}}
+	l.load("job,machine_type,cores,gpus,runtime_s\nmd,ampere,2,1,4000\nmd,ampere,8,1,2400\n", o)
+	if l.curve("md") != "1xampere-8cpu-1gpu" || !slices.Equal(l.doubts("md"), []doubt.Kind{doubt.UnequalAllocations}) {
+		t.Errorf("got %s and the doubts %v", l.curve("md"), l.doubts("md"))
 	}
 }
 

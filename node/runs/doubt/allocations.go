@@ -29,12 +29,12 @@ func OfAllocations(runs []model.Run, listedModel func(machineType string) string
 	case slices.ContainsFunc(runs, func(r model.Run) bool { return r.Allocation.FromDump }):
 		checks = []Doubt{
 			{Kind: OtherGPU, Finding: findOtherGPU(runs, listedModel)},
-			{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "dump", "NCPUS")},
+			{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "dump", "if the job varies only those, import the dump again with --size NCPUS=cores")},
 			{Kind: UncountedGPUs, Finding: findUncountedGPUs(runs)},
 			{Kind: KilledSteps, Finding: findKilledSteps(runs)},
 		}
 	case slices.ContainsFunc(runs, func(r model.Run) bool { return r.Allocation.CPUs > 0 && r.Allocation.GPUs > 0 }):
-		checks = []Doubt{{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "table", "COLUMN")}}
+		checks = []Doubt{{Kind: UnequalAllocations, Finding: findUnequalAllocations(runs, "table", "delete the job's runs, and import only the rows with one of them")}}
 	}
 	for _, d := range checks {
 		if d.Finding != "" {
@@ -60,9 +60,9 @@ func findOtherGPU(runs []model.Run, listedModel func(string) string) string {
 	return ""
 }
 
-// findUnequalAllocations compares completed runs, whose difference would otherwise pass for noise. Its remedy names
-// their source, and its column of CPUs.
-func findUnequalAllocations(runs []model.Run, source, column string) string {
+// findUnequalAllocations compares completed runs, whose difference would otherwise pass for noise. Its remedies name
+// their source.
+func findUnequalAllocations(runs []model.Run, source, remedyForCPUs string) string {
 	type extremes struct{ fewestGPUs, mostGPUs, fewestCPUs, mostCPUs int }
 	bySize := map[model.Configuration]extremes{}
 	for i := range runs {
@@ -80,8 +80,7 @@ func findUnequalAllocations(runs []model.Run, source, column string) string {
 			return fmt.Sprintf("runs on %s had several numbers of GPUs, %d and %d; give the catalog's machine type its GPUs, as karasu catalog slurm does, and import the %s again",
 				size, e.fewestGPUs, e.mostGPUs, source)
 		case e.mostGPUs > 0 && e.fewestCPUs > 0 && e.mostCPUs >= 2*e.fewestCPUs:
-			return fmt.Sprintf("runs on %s had several numbers of CPUs, %d and %d; if the job varies only those, import the %s again with --size %s=cores",
-				size, e.fewestCPUs, e.mostCPUs, source, column)
+			return fmt.Sprintf("runs on %s had several numbers of CPUs, %d and %d; %s", size, e.fewestCPUs, e.mostCPUs, remedyForCPUs)
 		}
 	}
 	return ""

@@ -17,8 +17,6 @@ type gpusBesideCores struct {
 	at int
 	// arePerNode is true if the column's name says so. Otherwise it has totals, like that of the cores.
 	arePerNode bool
-	// unit is the [model.Allocation.Unit] of the rows. It is set if the user has named the cores as the size.
-	unit string
 }
 
 func (p *plan) readsGPUsBesideCores() bool { return p.counted != nil && p.counted.gpus != nil }
@@ -34,9 +32,6 @@ func (t *Table) useGPUsBesideCores(p *plan, s *sample, in *partitioned) {
 		return
 	}
 	c.gpus = &gpusBesideCores{at: at, arePerNode: heading.PerNodeOf(p.names[at]) == heading.GPUs}
-	if isStated := t.opts.Reading.Size != "" && !t.account.Unconfirmed; isStated {
-		c.gpus.unit = model.CoreUnit
-	}
 	isUnread := func(record []string) bool {
 		r := model.Run{Workload: model.Workload{Infrastructure: p.infrastructureOf(record)}}
 		r.Configuration.MachineType = plainName(p.get(record, "machine_type"))
@@ -76,6 +71,6 @@ func (p *plan) addGPUs(record []string, node NodeSize, a *model.Allocation) erro
 		return fmt.Errorf("are %d, so %q may count the GPUs of each node or of all; add --size %s if it has the totals, or else rename it to gpus_per_node",
 			nodes, model.Clip(name), shellQuoted(name+"=gpus"))
 	}
-	a.GPUs, a.ListsGPUs, a.Part, a.Unit = gpus, true, "", column.unit
+	a.GPUs, a.ListsGPUs, a.Part = gpus, true, ""
 	return nil
 }

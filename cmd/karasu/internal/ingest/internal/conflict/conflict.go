@@ -32,7 +32,7 @@ const (
 	SameSetup Evidence = iota + 1
 	// SameResult is the same job, start and runtime on another size, for too few runs to rule out chance.
 	SameResult
-	// Resized is [SameResult] for enough runs, or in a table that is stored otherwise.
+	// Resized is [SameResult] for enough runs, or for a time of day in a table that is stored otherwise.
 	Resized
 	// SameStart is the same job, dataset, arguments, configuration and start time.
 	SameStart
@@ -291,8 +291,8 @@ func (f *finder) conflictOf(k key, absent, rows []model.Run) Conflict {
 	return Conflict{Evidence: k.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: f.isSameTable()}
 }
 
-// isSameTable reports whether the table is a stored one with a few rows edited. It may also have grown or shrunk.
-func (f *finder) isSameTable() bool { return 2*f.twins.known > f.twins.possible() }
+// isSameTable reports whether the table is a stored one with a few rows edited.
+func (f *finder) isSameTable() bool { return 2*f.twins.known > len(f.rows) }
 
 func (f *finder) keyOf(r model.Run) key {
 	if r.Origin != "" {

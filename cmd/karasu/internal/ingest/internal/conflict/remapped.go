@@ -48,14 +48,6 @@ func newTwins() twins {
 	}
 }
 
-// possible returns the most rows that can be stored runs.
-func (t twins) possible() (n int) {
-	for job, rows := range t.rows {
-		n += min(rows, t.storedRuns[job])
-	}
-	return n
-}
-
 func (f *finder) resultOf(r model.Run) uint64 {
 	seconds := strconv.FormatFloat(r.RuntimeSeconds, 'g', 6, 64) // as in a run's ID
 	return maphash.Comparable(f.seed, [3]string{r.Workload.Job, strings.ToLower(r.Configuration.String()), seconds})
@@ -168,7 +160,11 @@ func (f *finder) pairsAtMovedStarts(atSameStart int) (pairs []Conflict) {
 		})
 		pairs = append(pairs, found...)
 	}
-	if f.twins.known+atSameStart+len(pairs) < f.twins.possible() || !f.movedTogether(pairs) {
+	possible := 0
+	for job, rows := range f.twins.rows {
+		possible += min(rows, f.twins.storedRuns[job])
+	}
+	if f.twins.known+atSameStart+len(pairs) < possible || !f.movedTogether(pairs) {
 		return f.inOverlap(pairs)
 	}
 	return pairs

@@ -66,7 +66,6 @@ func (f *finder) withResized(conflicts []Conflict) []Conflict {
 	for i, found := range conflicts {
 		placeOfRow[f.contentOf(found.Rows[0])] = i
 	}
-	isSameTable := f.isSameTable()
 	for _, m := range f.moves() {
 		if float64(len(m.pairs)) < minMatchedShare*float64(m.possible) {
 			continue
@@ -75,7 +74,7 @@ func (f *finder) withResized(conflicts []Conflict) []Conflict {
 			row := pair.Rows[0]
 			ofStored, ofRow, isTimed := f.contentOf(pair.Stored[0]), f.contentOf(row), hasTimeOfDay(row.Start, f.zone)
 			isCertain, isPossible := isTimed && m.timed.ruleOutChance, isTimed && m.hasCompleted || m.untimed.ruleOutChance
-			if isEdit := isSameTable && !f.isStored[ofRow] && m.hasEvidence(); isEdit {
+			if isEdit := isTimed && f.isSameTable() && len(m.timed.byJob) > 0; isEdit {
 				isCertain = true
 			}
 			place, hasConflict := placeOfRow[ofRow]
@@ -130,8 +129,6 @@ type move struct {
 	timed, untimed equalRuntimes
 	hasCompleted   bool
 }
-
-func (m *move) hasEvidence() bool { return len(m.timed.byJob)+len(m.untimed.byJob) > 0 }
 
 // moves returns those with the most pairs first.
 func (f *finder) moves() (all []*move) {
