@@ -38,8 +38,7 @@ func (t table) review(j stored, now time.Time) tableEffect {
 		return tableEffect{shared: t.restatedRows(equal, counted)}
 	}
 	var evidence string
-	// Dated rows are a history, in which one slow night is no change of the job. The drift filter finds a lasting one.
-	if isHistory := !slices.ContainsFunc(rows, func(r model.Run) bool { return r.Start.IsZero() }); !isHistory || t.replaces {
+	if t.replaces || !continuesHistory(rows, others) {
 		evidence = versions.Contradiction(rows, others)
 	}
 	borrowed, _ := partition(others, j.HasBorrowedLabels)
@@ -70,6 +69,27 @@ func (t table) review(j stored, now time.Time) tableEffect {
 		}
 	}
 	return effect
+}
+
+// continuesHistory reports whether dated rows are from a dump, or follow runs that repeat a size on several days. One slow
+// night is then no change of the job, and the drift filter finds a lasting one. That filter has too little to compare after
+// a single sweep, so the second sweep of a benchmark is reviewed even if it has dates.
+func continuesHistory(rows, earlier []model.Run) bool {
+	if slices.ContainsFunc(rows, func(r model.Run) bool { return r.Start.IsZero() }) {
+		return false
+	}
+	const day = 24 * time.Hour
+	dayOf := map[model.Configuration]time.Time{}
+	for _, r := range earlier {
+		if r.Start.IsZero() || r.Trial {
+			continue
+		}
+		if first, isSeen := dayOf[r.Configuration]; isSeen && !first.Equal(r.Start.Truncate(day)) {
+			return true
+		}
+		dayOf[r.Configuration] = r.Start.Truncate(day)
+	}
+	return rows[0].Allocation.FromDump
 }
 
 // restoredRows returns the undated rows that had stopped counting, if the table replaces the figures that took their place.
