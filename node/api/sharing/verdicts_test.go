@@ -62,6 +62,13 @@ var lives = map[history.Verdict]func(*life){
 		l.runs(on(4), trial, times(1.6), disregarded)
 		l.steps[3].beginsCheck = true
 	},
+	history.Stray: func(l *life) {
+		l.runs(on(2, 4, 8))
+		onOneCore := func(s *step) {
+			s.Configuration.MachineType, s.Allocation = s.Configuration.MachineType+"-1cpu", model.Allocation{CPUs: 1}
+		}
+		l.runs(on(1), times(0.02), onOneCore, disregarded)
+	},
 	history.OtherContext: func(l *life) {
 		l.runs(on(8, 8, 4, 2), good)
 		l.runs(on(2), times(0.5), disregarded)
