@@ -267,7 +267,8 @@ func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correcti
 	getsFirstAllocations := adopts && !hadAllocations
 	isMereRepeat := len(j.added)+len(j.revised) == 0 && sizes.AddStray()
 	adoptsDumpInPart := adoptsDump && shapes.Has(lacksAllocation)
-	if mayRedrawCurve := j.changesUnit || adoptsDumpInPart; (getsFirstAllocations || adoptsGPUs || isMereRepeat) && mayRedrawCurve {
+	rereadsRows := getsFirstAllocations || adoptsGPUs || isMereRepeat
+	if mayRedrawCurve := j.changesUnit || adoptsDumpInPart; rereadsRows && mayRedrawCurve {
 		j.staysHeld, err = d.sizing.isHeld(ctx, j.job)
 	}
 	return err

@@ -85,7 +85,8 @@ func (d *DB) revisionOfJob(job string) (sum uint64) {
 // shapesOf returns those of a job's stored runs. The caller may change the result.
 func (d *DB) shapesOf(ctx context.Context, job string) (allocation.Tally, error) {
 	_, stored := d.sources(Filter{Job: job})
-	if known := d.sizing.known[job]; known.shapes != nil && known.revision == d.revisionOfJob(job) && known.shapes.Runs() == stored {
+	known, isKnown := d.sizing.known[job]
+	if isCurrent := known.revision == d.revisionOfJob(job) && known.shapes.Runs() == stored; isKnown && isCurrent {
 		return known.shapes.Clone(), nil
 	}
 	runs, err := d.Runs(ctx, Filter{Job: job})

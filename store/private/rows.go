@@ -35,11 +35,11 @@ func (d *DB) runsToMatch(ctx context.Context, job string, rows []model.Run, inte
 	if err != nil {
 		return nil, err
 	}
-	mixesAllocations := all.Has(model.Allocation.IsKnown) && all.Has(lacksAllocation) ||
-		all.Has(allocation.ListsGPUsBesideCores) && all.Has(func(a model.Allocation) bool { return !a.ListsGPUs })
+	mixesAllocations := all.Has(model.Allocation.IsKnown) && all.Has(lacksAllocation)
+	mayAddGPUs := all.Has(allocation.ListsGPUsBesideCores) && all.Has(func(a model.Allocation) bool { return !a.ListsGPUs })
 	for shape := range stored {
 		hasOtherID := shape.Allocation.FromDump || shape.HasEarlierID || cmp.Or(sizes[shape].Size, shape.Size) != shape.Size
-		if hasOtherID || mixesAllocations {
+		if hasOtherID || mixesAllocations || mayAddGPUs {
 			return d.runsAround(ctx, job, rows, nil)
 		}
 	}

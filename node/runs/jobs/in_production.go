@@ -25,9 +25,9 @@ func SizeInProduction(runs []model.Run) (_ model.Configuration, isKnown bool) {
 		runsOn[r.Configuration]++
 		most = max(most, runsOn[r.Configuration])
 	}
-	first, latest := completed[0], history.History{Runs: completed}.Latest()
+	first, latest := completed[0], history.Latest(completed)
 	if before := completed[:len(completed)-1]; isSmallTest(latest, before) {
-		latest = history.History{Runs: before}.Latest()
+		latest = history.Latest(before)
 	}
 	recurs := most > 1 && !first.Start.IsZero() && latest.Start.Sub(first.Start) >= minHistory
 	return latest.Configuration, 2*most > len(completed) || recurs

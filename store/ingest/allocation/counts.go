@@ -88,9 +88,12 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if node.Name != NodeOf(stored, machines).Name {
 		return false
 	}
-	if a, b := row.Allocation, stored.Allocation; ListsGPUsBesideCores(a) && !b.ListsGPUs || ListsGPUsBesideCores(b) && a.IsKnown() && !a.ListsGPUs {
-		// One of them was read without its column of GPUs.
-		return a.CPUs == b.CPUs || !b.IsKnown() && (describesAllocation(stored, a, node) || describesAllocation(stored, model.Allocation{CPUs: a.CPUs}, node))
+	if addsGPUs(row.Allocation, stored.Allocation) || addsGPUs(stored.Allocation, row.Allocation) {
+		return row.Allocation.CPUs == stored.Allocation.CPUs
+	}
+	if ListsGPUsBesideCores(row.Allocation) && !stored.Allocation.IsKnown() { // its size may count either
+		onlyCores := model.Allocation{CPUs: row.Allocation.CPUs}
+		return describesAllocation(stored, row.Allocation, node) || describesAllocation(stored, onlyCores, node)
 	}
 	if !row.Allocation.IsKnown() {
 		return row.Size == stored.Size || describesAllocation(row, stored.Allocation, node)
@@ -100,13 +103,21 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	}
 	// A stored size is outdated if the catalog has been corrected since, so the allocations must agree too.
 	own, other := withWholeNodes(row.Allocation, node), withWholeNodes(stored.Allocation, node)
-	hasOtherCPUs := own.GPUs == 0 && own.CPUs != other.CPUs || differ(row.Allocation.CPUs, stored.Allocation.CPUs) && own.GPUs > 0
+	hasOtherCPUs := own.CPUs != other.CPUs
+	if own.GPUs > 0 { // a table of GPUs need not state any
+		hasOtherCPUs = differ(row.Allocation.CPUs, stored.Allocation.CPUs)
+	}
 	hasOtherTotal := other.IsKnown() && (own.GPUs != other.GPUs || hasOtherCPUs)
 	return countsAlike(row.Allocation, stored.Allocation) || !hasOtherTotal && describesAllocation(stored, row.Allocation, node)
 }
 
 // ListsGPUsBesideCores reports whether a row of a table has both.
 func ListsGPUsBesideCores(a model.Allocation) bool { return !a.FromDump && a.ListsGPUs && a.CPUs > 0 }
+
+// addsGPUs reports whether a row has GPUs beside its cores, and another allocation was read without such a column.
+func addsGPUs(row, other model.Allocation) bool {
+	return ListsGPUsBesideCores(row) && other.IsKnown() && !other.ListsGPUs
+}
 
 func countsAlike(a, b model.Allocation) bool {
 	return a.Nodes == b.Nodes && a.CPUs == b.CPUs && a.GPUs == b.GPUs && a.Part == b.Part

@@ -61,7 +61,7 @@ func Merge(stored, row model.Run, replace bool, machines *catalog.Catalog) (merg
 // Adopt returns a stored run with the allocation of its table's row, unless it has one, or else with the GPUs
 // that it lacks. It keeps its ID and its size.
 func Adopt(stored, row model.Run) model.Run {
-	if a := &stored.Allocation; a.IsKnown() && !a.FromDump && !a.ListsGPUs && ListsGPUsBesideCores(row.Allocation) {
+	if a := &stored.Allocation; !a.FromDump && addsGPUs(row.Allocation, *a) {
 		a.GPUs, a.ListsGPUs, a.Part, a.MayBeCores = row.Allocation.GPUs, true, "", false
 	}
 	if stored.Allocation.IsKnown() || !row.Allocation.IsKnown() {

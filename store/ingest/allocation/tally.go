@@ -199,8 +199,8 @@ func (t Tally) fewSmallRuns(machines *catalog.Catalog) map[Shape]model.Configura
 		}
 		machine, _ := machines.Lookup(shape.Infrastructure, size.MachineType) // an unknown type has no cores
 		isSmall := shape.Allocation.IsKnown() && isPartOfNode(shape, size, machines)
+		cores := machine.VCPUs * float64(size.ScaleOut)
 		for _, p := range periods {
-			cores := machine.VCPUs * float64(size.ScaleOut)
 			if ofAll.add(p, cores); isSmall {
 				ofSmall.add(p, cores)
 			} else {
@@ -240,5 +240,7 @@ func (a *amount) add(p period, cores float64) {
 // isSubstantialIn reports whether some runs hold a tenth of a job's core hours, or a tenth of both its runs and its time.
 // The second is true of the smallest size in the study of a job that scales badly, which is the size that it should get.
 func (a amount) isSubstantialIn(all amount) bool {
-	return a.coreSeconds >= minDecidingShare*all.coreSeconds || a.runs >= minDecidingShare*all.runs && a.seconds >= minDecidingShare*all.seconds
+	inCoreHours := a.coreSeconds >= minDecidingShare*all.coreSeconds
+	inRuns, inTime := a.runs >= minDecidingShare*all.runs, a.seconds >= minDecidingShare*all.seconds
+	return inCoreHours || inRuns && inTime
 }

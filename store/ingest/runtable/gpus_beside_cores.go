@@ -28,7 +28,8 @@ func (t *Table) useGPUsBesideCores(p *plan, s *sample, in *partitioned) {
 	at := slices.IndexFunc(p.names, func(name string) bool {
 		return countsGPUs(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
 	})
-	if at == absent || c.unit != heading.Cores || c.mappedToNodes || c.gpus != nil {
+	sizeCountsCores, hasNewColumn := c.unit == heading.Cores && !c.mappedToNodes, at != absent && c.gpus == nil
+	if !sizeCountsCores || !hasNewColumn {
 		return
 	}
 	c.gpus = &gpusBesideCores{at: at, arePerNode: heading.PerNodeOf(p.names[at]) == heading.GPUs}
