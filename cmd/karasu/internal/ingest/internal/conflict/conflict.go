@@ -32,7 +32,7 @@ const (
 	SameSetup Evidence = iota + 1
 	// SameResult is the same job, start and runtime on another size, for too few runs to rule out chance.
 	SameResult
-	// Resized is [SameResult] for enough runs, or for a time of day in a table that is stored otherwise.
+	// Resized is [SameResult] for enough runs.
 	Resized
 	// SameStart is the same job, dataset, arguments, configuration and start time.
 	SameStart
@@ -58,7 +58,7 @@ type Conflict struct {
 	chosen bool
 	// inKnownTable is set if other rows of the table are stored, so that it is no table of further repeats.
 	inKnownTable bool
-	// inSameTable is [finder.isSameTable].
+	// inSameTable is set if most of its rows are, so that it is a stored table with some rows edited.
 	inSameTable bool
 }
 
@@ -288,11 +288,8 @@ func (f *finder) conflicts() []Conflict {
 }
 
 func (f *finder) conflictOf(k key, absent, rows []model.Run) Conflict {
-	return Conflict{Evidence: k.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: f.isSameTable()}
+	return Conflict{Evidence: k.evidence, Stored: absent, Rows: rows, inKnownTable: f.importedBefore, inSameTable: 2*f.twins.known > len(f.rows)}
 }
-
-// isSameTable reports whether the table is a stored one with a few rows edited.
-func (f *finder) isSameTable() bool { return 2*f.twins.known > len(f.rows) }
 
 func (f *finder) keyOf(r model.Run) key {
 	if r.Origin != "" {

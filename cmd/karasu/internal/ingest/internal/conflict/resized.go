@@ -74,9 +74,6 @@ func (f *finder) withResized(conflicts []Conflict) []Conflict {
 			row := pair.Rows[0]
 			ofStored, ofRow, isTimed := f.contentOf(pair.Stored[0]), f.contentOf(row), hasTimeOfDay(row.Start, f.zone)
 			isCertain, isPossible := isTimed && m.timed.ruleOutChance, isTimed && m.hasCompleted || m.untimed.ruleOutChance
-			if isEdit := isTimed && f.isSameTable() && len(m.timed.byJob) > 0; isEdit {
-				isCertain = true
-			}
 			place, hasConflict := placeOfRow[ofRow]
 			switch {
 			case isTaken[ofStored]:
