@@ -95,8 +95,10 @@ func TestOnlyAStatedLimitForbidsTheClosingRun(t *testing.T) {
 	// A whole run in production ends the need, and one that fails does not.
 	j = o.overwrites("stated", failsBelowEight, 0)
 	const limited = dearSearch + "--max-cost 50 --no-stoppable"
+	nights := 0
 	night := func(outcome string) {
-		row := "stated,c5.9xlarge,8,6900," + outcome + "," + time.Now().Add(time.Second).Format(time.RFC3339)
+		nights++ // a row with the start of another would correct it
+		row := "stated,c5.9xlarge,8,6900," + outcome + "," + time.Now().Add(time.Duration(nights)*time.Second).Format(time.RFC3339)
 		table := writeFile(t, j.dir, "night.csv", "job,machine_type,nodes,runtime_s,outcome,start\n"+row+"\n")
 		o.must("import", "csv", table, "--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "solver")
 	}

@@ -53,6 +53,12 @@ func TestManualFirstExampleInTerminal(t *testing.T) {
 	got = regexp.MustCompile(`^karasu: created a personal home.*\n(?: .*\n)*`).ReplaceAllString(got, "") // only at its first use
 	lines, shown := strings.Split(strings.TrimSpace(strings.ReplaceAll(got, "\r", "")), "\n"), strings.Split(want, "\n")
 	if strings.Contains(got, "other work") {
+		for i := range shown { // disturbed trials do not show how many cores the job keeps busy
+			shown[i] = strings.TrimSuffix(shown[i], "  BUSY CORES")
+		}
+		for i := range lines {
+			lines[i] = strings.TrimSuffix(lines[i], "  BUSY CORES")
+		}
 		isShown := func(line string) bool { return line != "" && slices.Contains(shown, line) }
 		lines = slices.Compact(slices.DeleteFunc(lines, func(line string) bool { return !isShown(line) }))
 		shown = slices.DeleteFunc(shown, func(line string) bool { return line == "" })

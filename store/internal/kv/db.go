@@ -44,6 +44,7 @@ type DB struct {
 
 	mu     sync.RWMutex
 	b      *badger.DB
+	unlock func()
 	closed bool
 	once   sync.Once
 
@@ -84,16 +85,22 @@ func Open(dir, kind string, opts Options) (*DB, error) {
 	if isSmall(dir) || full != nil {
 		settings.NumCompactors = 0
 	}
-	b, err := openBadger(dir, settings)
+	unlock, err := lockExclusive(dir)
 	if err != nil {
 		return nil, err
 	}
-	d := &DB{opts: opts, dir: dir, kind: kind, b: b, space: room, compaction: compaction{closing: make(chan struct{})}}
+	b, err := openBadger(dir, settings.WithBypassLockGuard(!badgerLocks))
+	if err != nil {
+		unlock()
+		return nil, err
+	}
+	d := &DB{opts: opts, dir: dir, kind: kind, b: b, unlock: unlock, space: room, compaction: compaction{closing: make(chan struct{})}}
 	err = d.begin(made)
 	if err == nil {
 		err = spaceError(dir, d.unseal())
 	}
 	if err != nil {
+		defer unlock()
 		d.endCompaction()
 		return nil, errors.Join(err, b.Close())
 	}
@@ -326,6 +333,7 @@ func (d *DB) Close() error {
 		if cerr := d.b.Close(); cerr != nil {
 			err = errors.Join(err, fmt.Errorf("store: closing %s: %w", d.dir, cerr))
 		}
+		d.unlock()
 		if err == nil {
 			err = d.seal()
 		}

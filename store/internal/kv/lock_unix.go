@@ -9,21 +9,29 @@ import (
 	"syscall"
 )
 
-// lockShared takes the lock that Badger holds on a database's directory, shared,
-// so that no process opens it while it is being read.
-func lockShared(dir string) (unlock func(), err error) {
-	f, err := os.Open(dir)
+// badgerLocks is false, because Badger releases its lock only by closing it. A child process that is just being
+// started would then keep the lock, and the database could not be opened again at once.
+const badgerLocks = false
+
+// lockExclusive takes the lock that Badger would hold on a database's directory.
+func lockExclusive(dir string) (unlock func(), err error) { return lock(dir, syscall.LOCK_EX) }
+
+// lockShared keeps every process from opening a database while it is being read.
+func lockShared(dir string) (unlock func(), err error) { return lock(dir, syscall.LOCK_SH) }
+
+// lock uses a bare descriptor, which the garbage collector never closes.
+func lock(dir string, how int) (unlock func(), err error) {
+	fd, err := syscall.Open(dir, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, fmt.Errorf("store: %w", err)
+		return nil, fmt.Errorf("store: %w", &os.PathError{Op: "open", Path: dir, Err: err})
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); err != nil {
-		_ = f.Close() // opened for reading
+	if err := syscall.Flock(fd, how|syscall.LOCK_NB); err != nil {
+		_ = syscall.Close(fd) // opened for reading
 		return nil, lockError(dir, err)
 	}
 	return func() {
-		// Closing alone would leave the lock with a child process that is just being started.
-		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
-		_ = f.Close()
+		_ = syscall.Flock(fd, syscall.LOCK_UN)
+		_ = syscall.Close(fd)
 	}, nil
 }
 
