@@ -88,6 +88,10 @@ type Run struct {
 	Use Use
 	// Allocation is what the run had, if its Configuration is derived from that.
 	Allocation Allocation
+	// TableChecksum identifies the base name of the table that a run without a start came from, or is 0. SlurmJobID is
+	// that of a job which karasu run has recorded, or "". Both are private, and no part of the ID.
+	TableChecksum uint32
+	SlurmJobID    string
 }
 
 // MeanScaleOut is the average number of nodes or executors held: what the run is billed for.
@@ -131,7 +135,7 @@ func (r Run) Validate() error {
 	if !r.Start.IsZero() && (r.Start.Year() < 1990 || r.Start.Year() > 2200) {
 		return invalid("start", "is not between the years 1990 and 2200: %s", r.Start)
 	}
-	if err := cmp.Or(validateName("origin", r.Origin), r.Doubts.Validate(), validateName("GPU model", r.GPUModel)); err != nil {
+	if err := cmp.Or(validateName("origin", r.Origin), r.Doubts.Validate(), validateName("GPU model", r.GPUModel), validateName("job ID", r.SlurmJobID)); err != nil {
 		return err
 	}
 	if !(r.HeldShare >= 0 && r.HeldShare <= 1) {

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"connectrpc.com/connect"
 
@@ -14,8 +13,6 @@ import (
 	"github.com/karasu-project/karasu/node/share"
 	"github.com/karasu-project/karasu/node/training/elastic"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest/allocation"
-	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -95,43 +92,6 @@ func (s *Service) Status(ctx context.Context, _ *connect.Request[karasuv1.Status
 		}
 	}
 	return reply(status, err)
-}
-
-// ImportRuns implements the service.
-func (s *Service) ImportRuns(ctx context.Context, req *connect.Request[karasuv1.ImportRunsRequest]) (*connect.Response[karasuv1.ImportRunsResponse], error) {
-	runs := make([]model.Run, 0, len(req.Msg.GetRuns()))
-	for _, r := range req.Msg.GetRuns() {
-		run, err := wire.ToRun(r)
-		if err != nil {
-			return nil, err
-		}
-		runs = append(runs, run)
-	}
-	in := private.Import{Runs: runs, Replace: req.Msg.GetReplace()}
-	if in.Replace && !MayChangeJobs(ctx) {
-		return nil, connect.NewError(connect.CodePermissionDenied, errors.New("replacing runs needs a token with the scope admin"))
-	}
-	for _, m := range req.Msg.GetInterrupted() {
-		start, err := wire.ToTime("start", m.GetStartUnixMillis())
-		if err != nil {
-			return nil, err
-		}
-		attempt := allocation.AttemptOf(&model.Run{Start: start, RuntimeSeconds: m.GetRuntimeSeconds()})
-		attempt.Ending = allocation.Interrupted
-		in.Interrupted = append(in.Interrupted, allocation.Interruption{Job: m.GetJob(), JobID: m.GetJobId(), Attempt: attempt})
-	}
-	done, err := s.Importer.Import(ctx, in)
-	out := &karasuv1.ImportRunsResponse{
-		Imported: uint32(done.Added), Unchanged: uint32(done.Unchanged), Restarted: uint32(done.Restarted), Demoted: uint32(done.Demoted),
-	}
-	for _, c := range done.Corrections {
-		if MayChangeJobs(ctx) {
-			out.Corrections = append(out.Corrections, &karasuv1.RunCorrection{Stored: wire.FromRun(c.Stored), Imported: wire.FromRun(c.Row), Replaced: c.IsApplied})
-		} else {
-			out.Unchanged++
-		}
-	}
-	return reply(out, err)
 }
 
 // ListRuns implements the service.

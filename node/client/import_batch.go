@@ -20,19 +20,10 @@ const (
 
 // ImportRequests splits runs into requests that the daemon takes.
 func ImportRequests(runs []model.Run) iter.Seq[*karasuv1.ImportRunsRequest] {
-	return batchRuns(func(yield func(*karasuv1.Run) bool) {
-		for _, run := range runs {
-			if !yield(wire.FromRun(run)) {
-				return
-			}
-		}
-	})
-}
-
-func batchRuns(runs iter.Seq[*karasuv1.Run]) iter.Seq[*karasuv1.ImportRunsRequest] {
 	return func(yield func(*karasuv1.ImportRunsRequest) bool) {
 		req, size := &karasuv1.ImportRunsRequest{}, 0
-		for m := range runs {
+		for _, run := range runs {
+			m := wire.FromRun(run)
 			n := proto.Size(m)
 			if len(req.Runs) == ImportBatch || len(req.Runs) > 0 && size+n > importBytes {
 				if !yield(req) {

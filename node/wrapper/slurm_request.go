@@ -93,7 +93,9 @@ func (j *Job) addUsage(ctx context.Context, a *attempt, end ending) {
 	if record := end.onSlurm.Slurm; record != nil {
 		r.BillingRate = new(record.Billing)
 	}
-	r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm))
+	if r.Usage = c.usageOf(*end.onSlurm, r.GetConfiguration().GetMachineType(), c.limitsOfRun(ctx, *end.onSlurm)); r.Usage != nil {
+		r.Usage.JobId = end.onSlurm.JobID
+	}
 	if r.GetUsage().GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_COMPLETED && r.GetCrashDigest() != "" {
 		r.Usage.Ending = karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED
 	}

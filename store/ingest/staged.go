@@ -2,15 +2,15 @@ package ingest
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
-	"math"
+	"slices"
 
-	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -27,8 +27,19 @@ type Staged struct {
 	Problems []*Problem
 
 	buffer  spill.Buffer
+	places  []Place
 	omitted map[string]bool
 	doubts  map[string]model.Doubt
+}
+
+// Place is what orders a staged run.
+type Place struct {
+	// Job counts the source's jobs in order of appearance. Start is in Unix milliseconds, or 0.
+	Job, Start int64
+	Seconds    float64
+	// Bytes is the size of the run's message.
+	Bytes  int
+	offset int64
 }
 
 // Stage reads a source and calls each for every distinct run. An error is about the source as
@@ -44,7 +55,7 @@ func Stage(ctx context.Context, source Source, each func(model.Run)) (*Staged, e
 
 func (s *Staged) fill(ctx context.Context, source Source, each func(model.Run)) error {
 	out := bufio.NewWriter(&s.buffer)
-	seen := map[[16]byte]struct{}{}
+	seen, jobs, offset := map[[16]byte]struct{}{}, map[string]int64{}, int64(0)
 	for run, err := range source.Runs(ctx) {
 		if problem, ok := errors.AsType[*Problem](err); ok {
 			s.Bad++
@@ -68,9 +79,18 @@ func (s *Staged) fill(ctx context.Context, source Source, each func(model.Run)) 
 		seen[id] = struct{}{}
 		s.Runs++
 		each(run)
-		if _, err := protodelim.MarshalTo(out, message); err != nil {
+		encoded, err := proto.Marshal(message)
+		if err == nil {
+			_, err = out.Write(encoded)
+		}
+		if err != nil {
 			return fmt.Errorf("staging runs: %w", err)
 		}
+		if _, isKnown := jobs[run.Workload.Job]; !isKnown {
+			jobs[run.Workload.Job] = int64(len(jobs))
+		}
+		s.places = append(s.places, Place{jobs[run.Workload.Job], int64(message.GetStartUnixMillis()), run.RuntimeSeconds, len(encoded), offset})
+		offset += int64(len(encoded))
 	}
 	return out.Flush()
 }
@@ -90,12 +110,24 @@ func (s *Staged) Omit(id string) {
 func (s *Staged) Doubt(doubts map[string]model.Doubt) { s.doubts = doubts }
 
 // All yields the distinct runs in the source's order. An error ends the sequence.
-func (s *Staged) All() iter.Seq2[*karasuv1.Run, error] {
+func (s *Staged) All() iter.Seq2[*karasuv1.Run, error] { return s.At(s.places) }
+
+// ByJob returns the places of all runs, in order of their jobs, starts and runtimes.
+func (s *Staged) ByJob() []Place {
+	return slices.SortedFunc(slices.Values(s.places), func(a, b Place) int {
+		return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.Start, b.Start), cmp.Compare(a.Seconds, b.Seconds), cmp.Compare(a.offset, b.offset))
+	})
+}
+
+// At yields the runs at some places, unless they are omitted. An error ends the sequence.
+func (s *Staged) At(places []Place) iter.Seq2[*karasuv1.Run, error] {
 	return func(yield func(*karasuv1.Run, error) bool) {
-		in := bufio.NewReader(io.NewSectionReader(&s.buffer, 0, math.MaxInt64))
-		for range s.Runs + len(s.omitted) {
-			run := &karasuv1.Run{}
-			err := protodelim.UnmarshalFrom(in, run)
+		for _, place := range places {
+			run, encoded := &karasuv1.Run{}, make([]byte, place.Bytes)
+			_, err := s.buffer.ReadAt(encoded, place.offset)
+			if err == nil {
+				err = proto.Unmarshal(encoded, run)
+			}
 			if err == nil && s.omitted[run.GetId()] {
 				continue
 			}

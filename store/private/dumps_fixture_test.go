@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -110,7 +112,8 @@ func (l *lab) requests(text string, o runtable.Options, batch int) (requests []p
 	succeed(l.t, read.Err())
 	requests = []private.Import{{Interrupted: interrupted}}
 	for rows := range slices.Chunk(read.Runs, batch) {
-		requests = append(requests, private.Import{Runs: rows})
+		table := &pairing.Table{NameChecksum: crc32.ChecksumIEEE([]byte(text)), IsPartial: len(rows) < len(read.Runs)}
+		requests = append(requests, private.Import{Runs: rows, Table: table})
 	}
 	return requests
 }
@@ -118,8 +121,14 @@ func (l *lab) requests(text string, o runtable.Options, batch int) (requests []p
 func (l *lab) send(requests []private.Import, replace bool) (sum private.Imported) {
 	l.t.Helper()
 	for _, request := range requests {
-		request.Replace = replace
+		if request.Replace = replace; request.Table != nil {
+			request.Table.Replaces = replace
+		}
 		done, err := l.Import(l.t.Context(), request)
+		if done.IsRefused { // no generated table is edited
+			request.Table.KeepsBoth = true
+			done, err = l.Import(l.t.Context(), request)
+		}
 		succeed(l.t, err)
 		sum.Added, sum.Corrections = sum.Added+done.Added, append(sum.Corrections, done.Corrections...)
 	}

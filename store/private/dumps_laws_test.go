@@ -177,7 +177,7 @@ func TestOneAttemptIsOneRun(t *testing.T) {
 			return slices.Sorted(slices.Values(ids))
 		}
 		before := ids()
-		if done := l.load(dump, o); done.Added > 0 || len(done.Corrections) != len(before) || done.Corrections[0].IsApplied {
+		if done := l.load(dump, o); done.Added > 0 || len(done.Corrections) != len(before) || done.Corrections[0].Resolution != "" {
 			t.Errorf("another time zone added %d runs, and contradicted %d of %d", done.Added, len(done.Corrections), len(before))
 		}
 		l.correct(dump, o)

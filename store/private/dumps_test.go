@@ -98,7 +98,7 @@ func TestARowOnlyAddsToItsRun(t *testing.T) {
 	for i, dumps := range [][]string{{withSteps, job}, {job, withSteps}} {
 		l.clear().load(dumps[0], labelled())
 		done := l.load(dumps[1], labelled())
-		if runs := l.runs("md"); len(runs) != 1 || !runs[0].LackedMemory || done.Corrections[0].IsApplied != (i == 1) {
+		if runs := l.runs("md"); len(runs) != 1 || !runs[0].LackedMemory || (done.Corrections[0].Resolution != "") != (i == 1) {
 			t.Errorf("order %d: got %+v and %+v", i, runs, done)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 )
 
 // Import is one request of an import.
@@ -18,13 +19,20 @@ type Import struct {
 	Interrupted []allocation.Interruption
 	// Replace lets a row of a dump overrule its stored run.
 	Replace bool
+	// Table, unless nil, lets the other rows correct stored runs.
+	Table *pairing.Table
+	// JobPrefix selects the jobs whose runs of karasu run may be rows of a dump.
+	JobPrefix string
 }
 
 // Imported is the result of [DB.Import].
 type Imported struct {
-	// Added and Unchanged count the rows, apart from those with a correction. A row that only adds to its run is unchanged.
+	// Added and Unchanged count the rows, apart from those of a dump with a correction, and those that a table's
+	// correction omits. A row that only adds to its run is unchanged.
 	Added, Unchanged int
 	Corrections      []Correction
+	// IsRefused is true if nothing was stored, because of a correction that is [pairing.Edited].
+	IsRefused bool
 	// Restarted counts the new runs that are only one attempt of their job, and Demoted the stored measurements that turn out to be.
 	Restarted, Demoted int
 }
@@ -33,8 +41,8 @@ type Imported struct {
 type Correction struct {
 	// Row has the size that it would get.
 	Stored, Row model.Run
-	// IsApplied is false if the run stays as it is until the row is imported with [Import.Replace].
-	IsApplied bool
+	// Resolution is [pairing.Replaced] or empty for a row of a dump, whose run then stays as it is until [Import.Replace].
+	Resolution pairing.Resolution
 }
 
 // revision is a stored run with its next version, which has the same ID.
@@ -63,6 +71,8 @@ type importPlan struct {
 	jobs    map[string]*jobImport
 	// isFound has the IDs of the rows that are runs of a renamed job.
 	isFound map[string]bool
+	// gone has the runs that the import deletes, by their IDs.
+	gone map[string]model.Run
 }
 
 func (p *importPlan) of(job string) *jobImport {
@@ -81,35 +91,75 @@ func (d *DB) Import(ctx context.Context, in Import) (Imported, error) {
 	}
 	d.sizing.Lock()
 	defer d.sizing.Unlock()
-	plan := &importPlan{replace: in.Replace, jobs: map[string]*jobImport{}, isFound: map[string]bool{}}
+	received := len(rows)
+	if rows, err = d.withoutReportedRows(ctx, distinct(rows), in.JobPrefix); err != nil {
+		return Imported{}, err
+	}
+	dropped := received - len(rows)
+	rows, table, err := d.pairRows(ctx, rows, in.Table)
+	if err != nil {
+		return Imported{}, err
+	}
+	if table.refuses() {
+		isResolved := func(c Correction) bool { return c.Resolution != pairing.Edited }
+		return Imported{Corrections: slices.DeleteFunc(table.corrections, isResolved), IsRefused: true}, nil
+	}
+	plan := &importPlan{replace: in.Replace, jobs: map[string]*jobImport{}, isFound: map[string]bool{}, gone: table.gone}
 	plain := d.divide(plan, rows, in.Interrupted)
 	if err := d.plan(ctx, plan); err != nil {
 		return Imported{}, err
 	}
-	err = d.update(func(t *indexTxn) (err error) {
-		runs := slices.Clone(plain)
+	unchecked, err := d.storePlan(plan, plain, table)
+	if err != nil {
+		return Imported{}, err
+	}
+	plan.Unchanged = dropped + len(rows) - plan.Added - len(plan.Corrections)
+	plan.Corrections, plan.Demoted = append(plan.Corrections, table.corrections...), plan.Demoted+table.demoted
+	if plan.Added > 0 || len(plan.jobs) > 0 || table.changesRuns() || slices.ContainsFunc(plain, mayAmend) {
+		defer d.kv.Notify()
+	}
+	for job, j := range plan.jobs {
+		if !table.changesRuns() {
+			d.sizing.remember(job, d.revisionOfJob(job), j.shapes)
+		}
+		if d.jobs.get(job).GetPendingSizes() {
+			unchecked = append(unchecked, job)
+		}
+	}
+	for _, job := range unchecked {
+		err = errors.Join(err, d.resize(ctx, job))
+	}
+	return plan.Imported, err
+}
+
+// distinct returns the first row with each ID. No client can give a row the ID of another run.
+func distinct(rows []model.Run) (first []model.Run) {
+	isListed := map[string]bool{}
+	for _, row := range rows {
+		row.Allocation.RunID, row.Allocation.IsStray = "", false
+		if id := row.ID(); !isListed[id] {
+			isListed[id], first = true, append(first, row)
+		}
+	}
+	return first
+}
+
+// storePlan makes all changes of a request in one transaction. It returns the jobs that may then need another unit.
+func (d *DB) storePlan(plan *importPlan, plain []model.Run, table *tableEffect) (unchecked []string, _ error) {
+	store := func(t *indexTxn) error {
+		runs, err := slices.Clone(plain), table.removeRuns(t)
 		for _, j := range plan.jobs {
 			runs, err = append(runs, j.added...), errors.Join(err, j.store(t))
 		}
 		if err == nil {
 			plan.Added, err = addRuns(t, runs)
 		}
-		return err
-	})
-	if err != nil {
-		return Imported{}, err
+		return errors.Join(err, table.changeStanding(t))
 	}
-	plan.Unchanged = len(rows) - plan.Added - len(plan.Corrections)
-	if plan.Added > 0 || len(plan.jobs) > 0 || slices.ContainsFunc(plain, mayAmend) {
-		defer d.kv.Notify()
+	if table.changesRuns() {
+		return d.updateUnchecked(store)
 	}
-	for job, j := range plan.jobs {
-		d.sizing.remember(job, d.revisionOfJob(job), j.shapes)
-		if d.jobs.get(job).GetPendingSizes() {
-			err = errors.Join(err, d.resize(ctx, job))
-		}
-	}
-	return plan.Imported, err
+	return nil, d.update(store)
 }
 
 // divide gives the plan the rows of the jobs whose sizes are derived, and returns the others.
@@ -124,15 +174,11 @@ func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation
 			plan.of(rows[i].Workload.Job)
 		}
 	}
-	isListed := map[string]bool{}
 	for _, row := range rows {
-		j := plan.jobs[row.Workload.Job]
-		if j == nil {
+		if j := plan.jobs[row.Workload.Job]; j != nil {
+			j.rows = append(j.rows, row)
+		} else {
 			plain = append(plain, row)
-			continue
-		}
-		if id := row.ID(); !isListed[id] {
-			isListed[id], j.rows = true, append(j.rows, row)
 		}
 	}
 	for _, j := range slices.Collect(maps.Values(plan.jobs)) {
@@ -169,6 +215,9 @@ func (d *DB) planJob(ctx context.Context, plan *importPlan, j *jobImport) error 
 	if err != nil {
 		return err
 	}
+	if len(plan.gone) > 0 {
+		stored = slices.DeleteFunc(stored, func(r model.Run) bool { return plan.gone[r.ID()].Workload.Job != "" })
+	}
 	next, isMatched, corrections := slices.Clone(stored), make([]bool, len(stored)), len(plan.Corrections)
 	for i, at := range allocation.Match(rows, stored, d.sizing.catalog()) {
 		row, isRenamed := rows[i], i >= len(j.rows)
@@ -193,7 +242,7 @@ func (d *DB) planJob(ctx context.Context, plan *importPlan, j *jobImport) error 
 			plan.Demoted++
 		}
 	}
-	return d.planSizes(ctx, j, plan.Corrections[corrections:])
+	return d.planSizes(ctx, j, plan.Corrections[corrections:], plan.gone)
 }
 
 // merge returns the next version of a row's stored run, and notes a correction.
@@ -211,16 +260,25 @@ func (d *DB) merge(plan *importPlan, stored, row model.Run, replace bool) model.
 	merged, isContradicted := allocation.Merge(stored, row, replace, d.sizing.catalog())
 	isRelabelled := merged.Workload.Topic() != stored.Workload.Topic() || merged.Configuration != stored.Configuration
 	if isContradicted || isRelabelled || merged.Outcome != stored.Outcome {
-		plan.Corrections = append(plan.Corrections, Correction{stored, row, replace || !isContradicted})
+		c := Correction{Stored: stored, Row: row}
+		if replace || !isContradicted {
+			c.Resolution = pairing.Replaced
+		}
+		plan.Corrections = append(plan.Corrections, c)
 	}
 	return merged
 }
 
 // planSizes gives the new and the relabelled runs their sizes. Those of other stored runs are left to [DB.resize].
-func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correction) error {
+func (d *DB) planSizes(ctx context.Context, j *jobImport, corrections []Correction, gone map[string]model.Run) error {
 	shapes, err := d.shapesOf(ctx, j.job)
 	if err != nil {
 		return err
+	}
+	for _, r := range gone {
+		if r.Workload.Job == j.job {
+			shapes.Remove(&r)
+		}
 	}
 	hadAllocations := d.jobs.get(j.job).GetAllocated()
 	var unsized []*model.Run

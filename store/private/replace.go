@@ -110,13 +110,10 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 				record.Allocated, record.PendingSizes = true, true
 			}
 		}
-		if err := revive(t, r.Runs); err != nil {
+		if err := r.changeStanding(t); err != nil {
 			return done, err
 		}
 		if r.KeepsOld {
-			if err := retire(t, found); err != nil {
-				return done, err
-			}
 			runs = append(runs, r.Runs...)
 			continue
 		}
@@ -134,21 +131,26 @@ func replaceRuns(t *indexTxn, replacements []Replacement) (done Replaced, err er
 	return done, err
 }
 
-// retire keeps the runs that rows correct from counting.
-func retire(t *indexTxn, old []oldRun) (err error) {
-	for _, r := range old {
-		err = errors.Join(err, amendRun(t, r.run.ID(), func(r *model.Run) { r.Doubts = r.Doubts.With(model.Doubt{Reason: model.DoubtReplaced}) }))
-	}
-	return err
+// setRetired keeps a run that a row corrects from counting, or lets it count again.
+func setRetired(t *indexTxn, id string, isRetired bool) error {
+	return amendRun(t, id, func(r *model.Run) {
+		if r.Doubts = r.Doubts.Without(model.DoubtReplaced); isRetired {
+			r.Doubts = r.Doubts.With(model.Doubt{Reason: model.DoubtReplaced})
+		}
+	})
 }
 
-// revive lets a correcting row count again if it is stored, and was itself corrected before.
-func revive(t *indexTxn, rows []model.Run) (err error) {
-	for i := range rows {
-		if rows[i].Doubts.Has(model.DoubtReplaced) {
-			continue
+// changeStanding lets the new runs of a replacement count, even if they were corrected before, and retires the old ones that it keeps.
+func (r Replacement) changeStanding(t *indexTxn) (err error) {
+	for i := range r.Runs {
+		if !r.Runs[i].Doubts.Has(model.DoubtReplaced) {
+			err = errors.Join(err, setRetired(t, r.Runs[i].ID(), false))
 		}
-		err = errors.Join(err, amendRun(t, rows[i].ID(), func(r *model.Run) { r.Doubts = r.Doubts.Without(model.DoubtReplaced) }))
+	}
+	for _, id := range r.IDs {
+		if r.KeepsOld {
+			err = errors.Join(err, setRetired(t, id, true))
+		}
 	}
 	return err
 }

@@ -94,6 +94,10 @@ func (d *DB) storedRunsOf(ctx context.Context, rows []model.Run) (map[int]model.
 func (d *DB) MovedRuns(ctx context.Context, rows []model.Run) (map[int]model.Run, error) {
 	d.sizing.Lock()
 	defer d.sizing.Unlock()
+	return d.movedRuns(ctx, rows)
+}
+
+func (d *DB) movedRuns(ctx context.Context, rows []model.Run) (map[int]model.Run, error) {
 	var moved []model.Run
 	var positions []int
 	for i, row := range rows {
@@ -147,13 +151,24 @@ func (d *DB) placeRows(ctx context.Context, replacements []Replacement) error {
 			unsized[row.Workload.Job] = append(unsized[row.Workload.Job], row)
 		}
 	}
+	if err != nil {
+		return err
+	}
+	return d.giveSizesByJob(ctx, unsized)
+}
+
+// giveSizesByJob is [DB.giveSizes] for some runs of each job, beside its stored ones.
+func (d *DB) giveSizesByJob(ctx context.Context, unsized map[string][]*model.Run) error {
 	for job, runs := range unsized {
-		shapes, readErr := d.shapesOf(ctx, job)
-		if err = errors.Join(err, readErr); err == nil {
+		shapes, err := d.shapesOf(ctx, job)
+		if err == nil {
 			err = d.giveSizes(job, shapes, runs)
 		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // errPastWindow ends a scan of runs in their order of time.

@@ -48,9 +48,9 @@ func validate(runs []model.Run) ([]model.Run, error) {
 }
 
 // mayAmend reports whether a run may state more than a stored one with its ID: a second source may know that
-// the runtime is partial, why it failed, its GPU, what it used, what was billed, or that the job has changed since.
+// the runtime is partial, why it failed, its GPU, what it used, its table, what was billed, or that the job has changed since.
 func mayAmend(r model.Run) bool {
-	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || r.Use.IsKnown() || statesBill(r) || statesEarlierVersion(r)
+	return r.Timing.Partial() || r.LackedMemory || r.GPUModel != "" || r.Use.IsKnown() || r.TableChecksum != 0 || statesBill(r) || statesEarlierVersion(r)
 }
 
 func statesEarlierVersion(r model.Run) bool { return r.Doubts.Has(model.DoubtEarlierVersion) }
@@ -66,6 +66,7 @@ func amendFrom(stored *model.Run, r model.Run) {
 	}
 	stored.LackedMemory = stored.LackedMemory || r.LackedMemory
 	stored.GPUModel, stored.Use = cmp.Or(r.GPUModel, stored.GPUModel), stored.Use.Or(r.Use)
+	stored.TableChecksum = cmp.Or(stored.TableChecksum, r.TableChecksum)
 	if statesEarlierVersion(r) {
 		stored.Doubts = stored.Doubts.Or(model.DoubtEarlierVersion)
 	}
@@ -109,6 +110,9 @@ func insertRun(t *indexTxn, r model.Run) (isNew bool, _ error) {
 	}
 	if err := errors.Join(t.setRun(id, m), t.indexRun(id, r)); err != nil {
 		return false, err
+	}
+	if r.SlurmJobID != "" && !t.record(r.Workload.Job).GetHasSlurmRuns() {
+		t.editRecord(r.Workload.Job).HasSlurmRuns = true
 	}
 	if r.Origin == "" {
 		return true, nil

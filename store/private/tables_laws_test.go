@@ -38,6 +38,7 @@ func generateCountedTable(seed int) countedTable {
 			n, threads := pick(8, 16, 32, 64), pick(4, 8)
 			return fmt.Sprintf("%d,%d", n, threads), n * threads
 		}},
+		{"nodes,cores", "plain", func() (string, int) { n := pick(16, 48, 64, 128, 256); return fmt.Sprintf("%d,%d", (n+63)/64, n), n }},
 		{"gpus", "ampere", func() (string, int) { n := pick(1, 4, 6, 8, 16); return fmt.Sprint(n), n }},
 		{"nodes,gpus", "ampere", func() (string, int) { n := pick(1, 2, 4, 8, 16); return fmt.Sprintf("%d,%d", (n+3)/4, n), n }},
 		{"nodes,gpu", "ampere", func() (string, int) { n := pick(2, 4, 8, 12); return fmt.Sprintf("%d,%dx A100", (n+3)/4, n), n }},

@@ -90,6 +90,11 @@ func (d *DB) SelectWorkloads(ctx context.Context, f Filter) ([]WorkloadCount, er
 	return d.describe(ctx, d.table.matching(f))
 }
 
+// HasUnlabelledRuns reports whether any run of a job lacks a label.
+func (d *DB) HasUnlabelledRuns(job string) bool {
+	return slices.ContainsFunc(d.table.matching(Filter{Job: job}), func(e *workloadEntry) bool { return !e.names.Topic().IsLabelled() })
+}
+
 // Revision returns a workload's [WorkloadCount.Revision], or 0 if it has no runs.
 func (d *DB) Revision(w model.Workload) uint64 {
 	if e := d.table.get(idOf(w)); e != nil {

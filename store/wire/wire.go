@@ -46,6 +46,12 @@ func FromRun(r model.Run) *karasuv1.Run {
 	if r.GPUModel != "" {
 		m.GpuModel = new(r.GPUModel)
 	}
+	if r.TableChecksum != 0 {
+		m.TableChecksum = new(r.TableChecksum)
+	}
+	if r.SlurmJobID != "" {
+		m.SlurmJobId = new(r.SlurmJobID)
+	}
 	return m
 }
 
@@ -102,6 +108,7 @@ func ToRun(m *karasuv1.Run) (model.Run, error) {
 		Origin: m.GetOrigin(), HeldShare: m.GetHeldShare(), AutoNamed: m.GetAutoNamed(), Billing: toBilling(m.GetBilling()),
 		Trial: m.GetTrial(), Doubts: ToDoubts(m), Timing: model.Timing(m.GetTiming()), LackedMemory: m.GetLackedMemory(),
 		TimeLimitSeconds: m.GetTimeLimitSeconds(), GPUModel: m.GetGpuModel(), Allocation: ToAllocation(m.GetAllocation()), Use: ToUse(m.GetUse()),
+		TableChecksum: m.GetTableChecksum(), SlurmJobID: m.GetSlurmJobId(),
 	}
 	if err := r.Validate(); err != nil {
 		return model.Run{}, err

@@ -26,6 +26,9 @@ func (s Service) ReviewTable(ctx context.Context, req *connect.Request[karasuv1.
 	if err != nil {
 		return nil, err
 	}
+	if !s.mayChangeStanding(name, req.Msg) {
+		return connect.NewResponse(out), nil
+	}
 	j, err := s.open(ctx, name)
 	if err != nil {
 		return nil, err
@@ -51,6 +54,14 @@ func (s Service) ReviewTable(ctx context.Context, req *connect.Request[karasuv1.
 		return nil, err
 	}
 	return connect.NewResponse(out), nil
+}
+
+// mayChangeStanding is false for a dump that only continues its job's history, so that a nightly import need not read it.
+// Even such a dump outdates the runs that have borrowed their labels, or are about to.
+func (s Service) mayChangeStanding(name string, req *karasuv1.ReviewTableRequest) bool {
+	isOfNoDatedDump := func(m *karasuv1.Run) bool { return !m.GetAllocation().GetFromDump() || m.GetStartUnixMillis() == 0 }
+	continuesHistory := !req.GetReplace() && len(req.GetRows()) > 0 && !slices.ContainsFunc(req.GetRows(), isOfNoDatedDump)
+	return !continuesHistory || len(s.DB.JobRecord(name).GetLoans()) > 0 || s.DB.HasUnlabelledRuns(name)
 }
 
 func (s Service) apply(ctx context.Context, j stored, effect tableEffect) error {

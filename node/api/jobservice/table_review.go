@@ -59,7 +59,8 @@ func (t table) review(j stored, now time.Time) tableEffect {
 		replacesFigures := t.replaces && place == isLater && versions.CanReplace(rows)
 		effect.replaced, _ = partition(others, func(r *model.Run) bool {
 			isOldFigure := r.Origin == "" && !t.has(r) && isMeasuredIn(rows, r)
-			return replacesFigures && isOldFigure || hasOwnCurve && j.HasBorrowedLabels(r)
+			leftTable := t.replaces && r.TableChecksum != 0 && slices.ContainsFunc(rows, func(row model.Run) bool { return t.adds(&row) && row.TableChecksum == r.TableChecksum })
+			return (replacesFigures || leftTable) && isOldFigure || hasOwnCurve && j.HasBorrowedLabels(r)
 		})
 	}
 	effect.revived = map[string]model.Doubts{}

@@ -67,6 +67,8 @@ func (c *call) storeReferences(ctx context.Context, message proto.Message) (err 
 	switch m := message.(type) {
 	case *karasuv1.Run:
 		return c.storeOrigin(ctx, &m.Origin)
+	case *karasuv1.ImportRunsRequest:
+		m.JobPrefix = c.user.Prefix()
 	case *karasuv1.RunAllocation:
 		return c.storeID(ctx, &m.RunId)
 	case *karasuv1.Execution:

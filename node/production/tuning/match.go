@@ -149,7 +149,7 @@ func (l *ledger) storeReports() {
 			r := model.Run{
 				Workload: w, Configuration: jobs.Configuration(e.GetConfiguration()), RuntimeSeconds: e.GetRuntimeSeconds(), Outcome: outcome,
 				Start: jobs.Start(e), AutoNamed: inferred, Timing: model.Timing(e.GetTiming()), TimeLimitSeconds: float64(e.GetUsage().GetGrantedSeconds()),
-				Use: wire.ToUse(e.GetUse()),
+				Use: wire.ToUse(e.GetUse()), SlurmJobID: e.GetUsage().GetJobId(),
 			}
 			origin := jobs.ReportOrigin
 			switch {

@@ -22,17 +22,6 @@ func (im *Importer) afterMoves(run model.Run, e *model.Execution) model.Run {
 	return im.private.AfterMoves(run, e.Properties[naming.PropertyJob] != "")
 }
 
-// asMoved gives the rows that were stored before their job was renamed or relabelled the names that they have now, so
-// that importing their table again adds nothing. New rows keep what they state.
-func (im *Importer) asMoved(ctx context.Context, rows []model.Run) ([]model.Run, error) {
-	moved, err := im.private.MovedRuns(ctx, rows)
-	rows = slices.Clone(rows)
-	for i, stored := range moved {
-		rows[i] = stored
-	}
-	return rows, err
-}
-
 // FindMovedRows implements the CorrectionService.
 func (im *Importer) FindMovedRows(ctx context.Context, req *connect.Request[karasuv1.FindMovedRowsRequest]) (*connect.Response[karasuv1.FindMovedRowsResponse], error) {
 	if n := len(req.Msg.GetRows()); n > private.MaxBatch {

@@ -64,9 +64,5 @@ func (im *Importer) Import(ctx context.Context, in private.Import) (private.Impo
 	if err := im.spellMachineTypes(in.Runs); err != nil {
 		return private.Imported{}, err
 	}
-	var err error
-	if in.Runs, err = im.asMoved(ctx, in.Runs); err != nil {
-		return private.Imported{}, err
-	}
 	return im.private.Import(ctx, in)
 }

@@ -617,7 +617,11 @@ type Run struct {
 	// What the run had, from which the daemon derives its configuration. Absent if its source states a size. This is never published.
 	Allocation *RunAllocation `protobuf:"bytes,182,opt,name=allocation,proto3" json:"allocation,omitempty"`
 	// Absent if it was not measured. This is never published.
-	Use           *RunUse `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
+	Use *RunUse `protobuf:"bytes,240,opt,name=use,proto3" json:"use,omitempty"`
+	// For a run without a start: the checksum of its table's base name. This is never published.
+	TableChecksum *uint32 `protobuf:"fixed32,241,opt,name=table_checksum,json=tableChecksum,proto3,oneof" json:"table_checksum,omitempty"`
+	// The JobID of a Slurm job that karasu run has recorded. This is never published.
+	SlurmJobId    *string `protobuf:"bytes,242,opt,name=slurm_job_id,json=slurmJobId,proto3,oneof" json:"slurm_job_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -811,6 +815,20 @@ func (x *Run) GetUse() *RunUse {
 		return x.Use
 	}
 	return nil
+}
+
+func (x *Run) GetTableChecksum() uint32 {
+	if x != nil && x.TableChecksum != nil {
+		return *x.TableChecksum
+	}
+	return 0
+}
+
+func (x *Run) GetSlurmJobId() string {
+	if x != nil && x.SlurmJobId != nil {
+		return *x.SlurmJobId
+	}
+	return ""
 }
 
 // RunAllocation is what a run had on all of its nodes.
@@ -1573,7 +1591,11 @@ type ImportRunsRequest struct {
 	// A row of a dump replaces what it contradicts in its stored run. That needs the scope admin, or a site's user.
 	Replace bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	// At most 2,000. The other attempts of their jobs are no measurements, whenever they are imported.
-	Interrupted   []*InterruptedAttempt `protobuf:"bytes,3,rep,name=interrupted,proto3" json:"interrupted,omitempty"`
+	Interrupted []*InterruptedAttempt `protobuf:"bytes,3,rep,name=interrupted,proto3" json:"interrupted,omitempty"`
+	// If set, the runs are rows of a table, and correct the stored runs that they disagree with. So does replace.
+	Table *ImportedTable `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`
+	// A row of a dump is not stored if karasu run has recorded it for a job with this prefix. A site sets it for its users.
+	JobPrefix     string `protobuf:"bytes,5,opt,name=job_prefix,json=jobPrefix,proto3" json:"job_prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1629,23 +1651,121 @@ func (x *ImportRunsRequest) GetInterrupted() []*InterruptedAttempt {
 	return nil
 }
 
+func (x *ImportRunsRequest) GetTable() *ImportedTable {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *ImportRunsRequest) GetJobPrefix() string {
+	if x != nil {
+		return x.JobPrefix
+	}
+	return ""
+}
+
+// ImportedTable is the source of a request's rows.
+type ImportedTable struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The CRC-32 of the file's base name, or 0 for a stream.
+	NameChecksum uint32 `protobuf:"fixed32,1,opt,name=name_checksum,json=nameChecksum,proto3" json:"name_checksum,omitempty"`
+	// The time zone of the table's dates, such as Europe/Berlin. Empty if every start has a time of day.
+	DateZone string `protobuf:"bytes,2,opt,name=date_zone,json=dateZone,proto3" json:"date_zone,omitempty"`
+	// The table has further rows with the job and the start of these.
+	Partial bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
+	// ReviewTable will follow.
+	Reviewed bool `protobuf:"varint,4,opt,name=reviewed,proto3" json:"reviewed,omitempty"`
+	// No row corrects a run, unless it has that run's origin.
+	KeepBoth      bool `protobuf:"varint,5,opt,name=keep_both,json=keepBoth,proto3" json:"keep_both,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedTable) Reset() {
+	*x = ImportedTable{}
+	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedTable) ProtoMessage() {}
+
+func (x *ImportedTable) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedTable.ProtoReflect.Descriptor instead.
+func (*ImportedTable) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ImportedTable) GetNameChecksum() uint32 {
+	if x != nil {
+		return x.NameChecksum
+	}
+	return 0
+}
+
+func (x *ImportedTable) GetDateZone() string {
+	if x != nil {
+		return x.DateZone
+	}
+	return ""
+}
+
+func (x *ImportedTable) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *ImportedTable) GetReviewed() bool {
+	if x != nil {
+		return x.Reviewed
+	}
+	return false
+}
+
+func (x *ImportedTable) GetKeepBoth() bool {
+	if x != nil {
+		return x.KeepBoth
+	}
+	return false
+}
+
 type ImportRunsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Imported uint32                 `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Stored before.
 	Unchanged uint32 `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
-	// The stored runs that rows of a dump contradict or correct. A token that may only report gets none.
+	// The stored runs that rows contradict or correct. A token that may only report gets none.
 	Corrections []*RunCorrection `protobuf:"bytes,3,rep,name=corrections,proto3" json:"corrections,omitempty"`
 	// The new runs that are only one attempt of their job, and the stored measurements that turn out to be.
-	Restarted     uint32 `protobuf:"varint,4,opt,name=restarted,proto3" json:"restarted,omitempty"`
-	Demoted       uint32 `protobuf:"varint,5,opt,name=demoted,proto3" json:"demoted,omitempty"`
+	Restarted uint32 `protobuf:"varint,4,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	Demoted   uint32 `protobuf:"varint,5,opt,name=demoted,proto3" json:"demoted,omitempty"`
+	// Nothing was stored, because new rows without a start have displaced stored runs from their table. Set replace or keep_both.
+	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportRunsResponse) Reset() {
 	*x = ImportRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	mi := &file_karasu_v1_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1777,7 @@ func (x *ImportRunsResponse) String() string {
 func (*ImportRunsResponse) ProtoMessage() {}
 
 func (x *ImportRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[9]
+	mi := &file_karasu_v1_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1790,7 @@ func (x *ImportRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRunsResponse.ProtoReflect.Descriptor instead.
 func (*ImportRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{9}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ImportRunsResponse) GetImported() uint32 {
@@ -1708,20 +1828,29 @@ func (x *ImportRunsResponse) GetDemoted() uint32 {
 	return 0
 }
 
-// RunCorrection is a stored run of a dump, and the version that its row states.
+func (x *ImportRunsResponse) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+// RunCorrection is a stored run, and the version that its row states.
 type RunCorrection struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Stored   *Run                   `protobuf:"bytes,1,opt,name=stored,proto3" json:"stored,omitempty"`
 	Imported *Run                   `protobuf:"bytes,2,opt,name=imported,proto3" json:"imported,omitempty"`
-	// The row's version is now stored. Otherwise that needs replace.
-	Replaced      bool `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// The row's version is now stored in its place.
+	Replaced bool `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// What became of a table's row, such as replaced, kept_both, kept_mapping or edited. Empty for a row of a dump.
+	Resolution    string `protobuf:"bytes,4,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunCorrection) Reset() {
 	*x = RunCorrection{}
-	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	mi := &file_karasu_v1_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1733,7 +1862,7 @@ func (x *RunCorrection) String() string {
 func (*RunCorrection) ProtoMessage() {}
 
 func (x *RunCorrection) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[10]
+	mi := &file_karasu_v1_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1746,7 +1875,7 @@ func (x *RunCorrection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunCorrection.ProtoReflect.Descriptor instead.
 func (*RunCorrection) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{10}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RunCorrection) GetStored() *Run {
@@ -1770,6 +1899,13 @@ func (x *RunCorrection) GetReplaced() bool {
 	return false
 }
 
+func (x *RunCorrection) GetResolution() string {
+	if x != nil {
+		return x.Resolution
+	}
+	return ""
+}
+
 type ListRunsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty lists all.
@@ -1790,7 +1926,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[11]
+	mi := &file_karasu_v1_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1802,7 +1938,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[11]
+	mi := &file_karasu_v1_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1815,7 +1951,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{11}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListRunsRequest) GetJob() string {
@@ -1875,7 +2011,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[12]
+	mi := &file_karasu_v1_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +2023,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[12]
+	mi := &file_karasu_v1_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +2036,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{12}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Run {
@@ -1944,7 +2080,7 @@ type DeleteRunsRequest struct {
 
 func (x *DeleteRunsRequest) Reset() {
 	*x = DeleteRunsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[13]
+	mi := &file_karasu_v1_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2092,7 @@ func (x *DeleteRunsRequest) String() string {
 func (*DeleteRunsRequest) ProtoMessage() {}
 
 func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[13]
+	mi := &file_karasu_v1_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2105,7 @@ func (x *DeleteRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{13}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteRunsRequest) GetIds() []string {
@@ -1997,7 +2133,7 @@ type DeleteRunsResponse struct {
 
 func (x *DeleteRunsResponse) Reset() {
 	*x = DeleteRunsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[14]
+	mi := &file_karasu_v1_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2145,7 @@ func (x *DeleteRunsResponse) String() string {
 func (*DeleteRunsResponse) ProtoMessage() {}
 
 func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[14]
+	mi := &file_karasu_v1_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2158,7 @@ func (x *DeleteRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRunsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{14}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteRunsResponse) GetDeleted() uint32 {
@@ -2088,7 +2224,7 @@ type SearchSettings struct {
 
 func (x *SearchSettings) Reset() {
 	*x = SearchSettings{}
-	mi := &file_karasu_v1_api_proto_msgTypes[15]
+	mi := &file_karasu_v1_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2236,7 @@ func (x *SearchSettings) String() string {
 func (*SearchSettings) ProtoMessage() {}
 
 func (x *SearchSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[15]
+	mi := &file_karasu_v1_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2249,7 @@ func (x *SearchSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchSettings.ProtoReflect.Descriptor instead.
 func (*SearchSettings) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{15}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SearchSettings) GetWorkload() *Workload {
@@ -2281,7 +2417,7 @@ type Prediction struct {
 
 func (x *Prediction) Reset() {
 	*x = Prediction{}
-	mi := &file_karasu_v1_api_proto_msgTypes[16]
+	mi := &file_karasu_v1_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2429,7 @@ func (x *Prediction) String() string {
 func (*Prediction) ProtoMessage() {}
 
 func (x *Prediction) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[16]
+	mi := &file_karasu_v1_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2442,7 @@ func (x *Prediction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prediction.ProtoReflect.Descriptor instead.
 func (*Prediction) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{16}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Prediction) GetConfiguration() *Configuration {
@@ -2433,7 +2569,7 @@ type Weight struct {
 
 func (x *Weight) Reset() {
 	*x = Weight{}
-	mi := &file_karasu_v1_api_proto_msgTypes[17]
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2581,7 @@ func (x *Weight) String() string {
 func (*Weight) ProtoMessage() {}
 
 func (x *Weight) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[17]
+	mi := &file_karasu_v1_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2594,7 @@ func (x *Weight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Weight.ProtoReflect.Descriptor instead.
 func (*Weight) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{17}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Weight) GetOrigin() string {
@@ -2572,7 +2708,7 @@ type Suggestion struct {
 
 func (x *Suggestion) Reset() {
 	*x = Suggestion{}
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2720,7 @@ func (x *Suggestion) String() string {
 func (*Suggestion) ProtoMessage() {}
 
 func (x *Suggestion) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[18]
+	mi := &file_karasu_v1_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2733,7 @@ func (x *Suggestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suggestion.ProtoReflect.Descriptor instead.
 func (*Suggestion) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{18}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Suggestion) GetPrediction() *Prediction {
@@ -2788,7 +2924,7 @@ type SearchStep struct {
 
 func (x *SearchStep) Reset() {
 	*x = SearchStep{}
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2936,7 @@ func (x *SearchStep) String() string {
 func (*SearchStep) ProtoMessage() {}
 
 func (x *SearchStep) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[19]
+	mi := &file_karasu_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2949,7 @@ func (x *SearchStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchStep.ProtoReflect.Descriptor instead.
 func (*SearchStep) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SearchStep) GetRun() *Run {
@@ -2987,7 +3123,7 @@ type SearchState struct {
 
 func (x *SearchState) Reset() {
 	*x = SearchState{}
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3135,7 @@ func (x *SearchState) String() string {
 func (*SearchState) ProtoMessage() {}
 
 func (x *SearchState) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[20]
+	mi := &file_karasu_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3148,7 @@ func (x *SearchState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchState.ProtoReflect.Descriptor instead.
 func (*SearchState) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SearchState) GetSettings() *SearchSettings {
@@ -3254,7 +3390,7 @@ type CloseCall struct {
 
 func (x *CloseCall) Reset() {
 	*x = CloseCall{}
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3402,7 @@ func (x *CloseCall) String() string {
 func (*CloseCall) ProtoMessage() {}
 
 func (x *CloseCall) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[21]
+	mi := &file_karasu_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3415,7 @@ func (x *CloseCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCall.ProtoReflect.Descriptor instead.
 func (*CloseCall) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CloseCall) GetKind() CloseCallKind {
@@ -3362,7 +3498,7 @@ type WarmStart struct {
 
 func (x *WarmStart) Reset() {
 	*x = WarmStart{}
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3510,7 @@ func (x *WarmStart) String() string {
 func (*WarmStart) ProtoMessage() {}
 
 func (x *WarmStart) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[22]
+	mi := &file_karasu_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3523,7 @@ func (x *WarmStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmStart.ProtoReflect.Descriptor instead.
 func (*WarmStart) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WarmStart) GetFirst() *Configuration {
@@ -3477,7 +3613,7 @@ type TrialSpending struct {
 
 func (x *TrialSpending) Reset() {
 	*x = TrialSpending{}
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3625,7 @@ func (x *TrialSpending) String() string {
 func (*TrialSpending) ProtoMessage() {}
 
 func (x *TrialSpending) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[23]
+	mi := &file_karasu_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3638,7 @@ func (x *TrialSpending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialSpending.ProtoReflect.Descriptor instead.
 func (*TrialSpending) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TrialSpending) GetTrials() uint32 {
@@ -3586,7 +3722,7 @@ type WorkCheck struct {
 
 func (x *WorkCheck) Reset() {
 	*x = WorkCheck{}
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3598,7 +3734,7 @@ func (x *WorkCheck) String() string {
 func (*WorkCheck) ProtoMessage() {}
 
 func (x *WorkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[24]
+	mi := &file_karasu_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3611,7 +3747,7 @@ func (x *WorkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkCheck.ProtoReflect.Descriptor instead.
 func (*WorkCheck) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkCheck) GetOutcome() string {
@@ -3659,7 +3795,7 @@ type StartSearchRequest struct {
 
 func (x *StartSearchRequest) Reset() {
 	*x = StartSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3671,7 +3807,7 @@ func (x *StartSearchRequest) String() string {
 func (*StartSearchRequest) ProtoMessage() {}
 
 func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[25]
+	mi := &file_karasu_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3684,7 +3820,7 @@ func (x *StartSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchRequest.ProtoReflect.Descriptor instead.
 func (*StartSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StartSearchRequest) GetSettings() *SearchSettings {
@@ -3731,7 +3867,7 @@ type StartSearchResponse struct {
 
 func (x *StartSearchResponse) Reset() {
 	*x = StartSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +3879,7 @@ func (x *StartSearchResponse) String() string {
 func (*StartSearchResponse) ProtoMessage() {}
 
 func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[26]
+	mi := &file_karasu_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3756,7 +3892,7 @@ func (x *StartSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSearchResponse.ProtoReflect.Descriptor instead.
 func (*StartSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StartSearchResponse) GetState() *SearchState {
@@ -3786,7 +3922,7 @@ type NextConfigurationRequest struct {
 
 func (x *NextConfigurationRequest) Reset() {
 	*x = NextConfigurationRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3798,7 +3934,7 @@ func (x *NextConfigurationRequest) String() string {
 func (*NextConfigurationRequest) ProtoMessage() {}
 
 func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[27]
+	mi := &file_karasu_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3811,7 +3947,7 @@ func (x *NextConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*NextConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NextConfigurationRequest) GetJob() string {
@@ -3858,7 +3994,7 @@ type NextConfigurationResponse struct {
 
 func (x *NextConfigurationResponse) Reset() {
 	*x = NextConfigurationResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +4006,7 @@ func (x *NextConfigurationResponse) String() string {
 func (*NextConfigurationResponse) ProtoMessage() {}
 
 func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[28]
+	mi := &file_karasu_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +4019,7 @@ func (x *NextConfigurationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextConfigurationResponse.ProtoReflect.Descriptor instead.
 func (*NextConfigurationResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *NextConfigurationResponse) GetSuggestion() *Suggestion {
@@ -3917,7 +4053,7 @@ type ReportRunRequest struct {
 
 func (x *ReportRunRequest) Reset() {
 	*x = ReportRunRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +4065,7 @@ func (x *ReportRunRequest) String() string {
 func (*ReportRunRequest) ProtoMessage() {}
 
 func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[29]
+	mi := &file_karasu_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4078,7 @@ func (x *ReportRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunRequest.ProtoReflect.Descriptor instead.
 func (*ReportRunRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReportRunRequest) GetJob() string {
@@ -4041,7 +4177,7 @@ type ReportRunResponse struct {
 
 func (x *ReportRunResponse) Reset() {
 	*x = ReportRunResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4053,7 +4189,7 @@ func (x *ReportRunResponse) String() string {
 func (*ReportRunResponse) ProtoMessage() {}
 
 func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[30]
+	mi := &file_karasu_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4066,7 +4202,7 @@ func (x *ReportRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRunResponse.ProtoReflect.Descriptor instead.
 func (*ReportRunResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReportRunResponse) GetState() *SearchState {
@@ -4092,7 +4228,7 @@ type UndoReportRequest struct {
 
 func (x *UndoReportRequest) Reset() {
 	*x = UndoReportRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4104,7 +4240,7 @@ func (x *UndoReportRequest) String() string {
 func (*UndoReportRequest) ProtoMessage() {}
 
 func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[31]
+	mi := &file_karasu_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4117,7 +4253,7 @@ func (x *UndoReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportRequest.ProtoReflect.Descriptor instead.
 func (*UndoReportRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UndoReportRequest) GetJob() string {
@@ -4138,7 +4274,7 @@ type UndoReportResponse struct {
 
 func (x *UndoReportResponse) Reset() {
 	*x = UndoReportResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4150,7 +4286,7 @@ func (x *UndoReportResponse) String() string {
 func (*UndoReportResponse) ProtoMessage() {}
 
 func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[32]
+	mi := &file_karasu_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4163,7 +4299,7 @@ func (x *UndoReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoReportResponse.ProtoReflect.Descriptor instead.
 func (*UndoReportResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UndoReportResponse) GetState() *SearchState {
@@ -4197,7 +4333,7 @@ type GetSearchRequest struct {
 
 func (x *GetSearchRequest) Reset() {
 	*x = GetSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4345,7 @@ func (x *GetSearchRequest) String() string {
 func (*GetSearchRequest) ProtoMessage() {}
 
 func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[33]
+	mi := &file_karasu_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4358,7 @@ func (x *GetSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchRequest.ProtoReflect.Descriptor instead.
 func (*GetSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetSearchRequest) GetJob() string {
@@ -4269,7 +4405,7 @@ type GetSearchResponse struct {
 
 func (x *GetSearchResponse) Reset() {
 	*x = GetSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4417,7 @@ func (x *GetSearchResponse) String() string {
 func (*GetSearchResponse) ProtoMessage() {}
 
 func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[34]
+	mi := &file_karasu_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4430,7 @@ func (x *GetSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSearchResponse.ProtoReflect.Descriptor instead.
 func (*GetSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetSearchResponse) GetState() *SearchState {
@@ -4312,7 +4448,7 @@ type ListSearchesRequest struct {
 
 func (x *ListSearchesRequest) Reset() {
 	*x = ListSearchesRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4460,7 @@ func (x *ListSearchesRequest) String() string {
 func (*ListSearchesRequest) ProtoMessage() {}
 
 func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[35]
+	mi := &file_karasu_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4473,7 @@ func (x *ListSearchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesRequest.ProtoReflect.Descriptor instead.
 func (*ListSearchesRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 type ListSearchesResponse struct {
@@ -4349,7 +4485,7 @@ type ListSearchesResponse struct {
 
 func (x *ListSearchesResponse) Reset() {
 	*x = ListSearchesResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4361,7 +4497,7 @@ func (x *ListSearchesResponse) String() string {
 func (*ListSearchesResponse) ProtoMessage() {}
 
 func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[36]
+	mi := &file_karasu_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4374,7 +4510,7 @@ func (x *ListSearchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSearchesResponse.ProtoReflect.Descriptor instead.
 func (*ListSearchesResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListSearchesResponse) GetSearches() []*SearchState {
@@ -4393,7 +4529,7 @@ type DeleteSearchRequest struct {
 
 func (x *DeleteSearchRequest) Reset() {
 	*x = DeleteSearchRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4405,7 +4541,7 @@ func (x *DeleteSearchRequest) String() string {
 func (*DeleteSearchRequest) ProtoMessage() {}
 
 func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[37]
+	mi := &file_karasu_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4418,7 +4554,7 @@ func (x *DeleteSearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSearchRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeleteSearchRequest) GetJob() string {
@@ -4436,7 +4572,7 @@ type DeleteSearchResponse struct {
 
 func (x *DeleteSearchResponse) Reset() {
 	*x = DeleteSearchResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4584,7 @@ func (x *DeleteSearchResponse) String() string {
 func (*DeleteSearchResponse) ProtoMessage() {}
 
 func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[38]
+	mi := &file_karasu_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4597,7 @@ func (x *DeleteSearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSearchResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSearchResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 type RecommendRequest struct {
@@ -4482,7 +4618,7 @@ type RecommendRequest struct {
 
 func (x *RecommendRequest) Reset() {
 	*x = RecommendRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4494,7 +4630,7 @@ func (x *RecommendRequest) String() string {
 func (*RecommendRequest) ProtoMessage() {}
 
 func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[39]
+	mi := &file_karasu_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4507,7 +4643,7 @@ func (x *RecommendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendRequest.ProtoReflect.Descriptor instead.
 func (*RecommendRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RecommendRequest) GetSettings() *SearchSettings {
@@ -4572,7 +4708,7 @@ type PresentScript struct {
 
 func (x *PresentScript) Reset() {
 	*x = PresentScript{}
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4584,7 +4720,7 @@ func (x *PresentScript) String() string {
 func (*PresentScript) ProtoMessage() {}
 
 func (x *PresentScript) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[40]
+	mi := &file_karasu_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4597,7 +4733,7 @@ func (x *PresentScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresentScript.ProtoReflect.Descriptor instead.
 func (*PresentScript) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PresentScript) GetSize() *Configuration {
@@ -4688,7 +4824,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4700,7 +4836,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[41]
+	mi := &file_karasu_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4713,7 +4849,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Answer) GetAction() AnswerAction {
@@ -4878,7 +5014,7 @@ type RecommendResponse struct {
 
 func (x *RecommendResponse) Reset() {
 	*x = RecommendResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +5026,7 @@ func (x *RecommendResponse) String() string {
 func (*RecommendResponse) ProtoMessage() {}
 
 func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[42]
+	mi := &file_karasu_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +5039,7 @@ func (x *RecommendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommendResponse.ProtoReflect.Descriptor instead.
 func (*RecommendResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecommendResponse) GetAnswer() *Answer {
@@ -5238,7 +5374,7 @@ type Sources struct {
 
 func (x *Sources) Reset() {
 	*x = Sources{}
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5250,7 +5386,7 @@ func (x *Sources) String() string {
 func (*Sources) ProtoMessage() {}
 
 func (x *Sources) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[43]
+	mi := &file_karasu_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5263,7 +5399,7 @@ func (x *Sources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources.ProtoReflect.Descriptor instead.
 func (*Sources) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Sources) GetOrganisations() uint32 {
@@ -5309,7 +5445,7 @@ type ListPeersRequest struct {
 
 func (x *ListPeersRequest) Reset() {
 	*x = ListPeersRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5321,7 +5457,7 @@ func (x *ListPeersRequest) String() string {
 func (*ListPeersRequest) ProtoMessage() {}
 
 func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[44]
+	mi := &file_karasu_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5334,7 +5470,7 @@ func (x *ListPeersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersRequest.ProtoReflect.Descriptor instead.
 func (*ListPeersRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 type Peer struct {
@@ -5385,7 +5521,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5533,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[45]
+	mi := &file_karasu_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5546,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Peer) GetPeerId() string {
@@ -5571,7 +5707,7 @@ type ListPeersResponse struct {
 
 func (x *ListPeersResponse) Reset() {
 	*x = ListPeersResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5719,7 @@ func (x *ListPeersResponse) String() string {
 func (*ListPeersResponse) ProtoMessage() {}
 
 func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[46]
+	mi := &file_karasu_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5732,7 @@ func (x *ListPeersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPeersResponse.ProtoReflect.Descriptor instead.
 func (*ListPeersResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListPeersResponse) GetPeers() []*Peer {
@@ -5623,7 +5759,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5635,7 +5771,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[47]
+	mi := &file_karasu_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5648,7 +5784,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListTopicsRequest) GetAll() bool {
@@ -5682,7 +5818,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +5830,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[48]
+	mi := &file_karasu_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +5843,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Topic) GetName() string {
@@ -5796,7 +5932,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +5944,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[49]
+	mi := &file_karasu_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +5957,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -5864,7 +6000,7 @@ type PreviewShareRequest struct {
 
 func (x *PreviewShareRequest) Reset() {
 	*x = PreviewShareRequest{}
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5876,7 +6012,7 @@ func (x *PreviewShareRequest) String() string {
 func (*PreviewShareRequest) ProtoMessage() {}
 
 func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[50]
+	mi := &file_karasu_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5889,7 +6025,7 @@ func (x *PreviewShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareRequest.ProtoReflect.Descriptor instead.
 func (*PreviewShareRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PreviewShareRequest) GetPolicy() string {
@@ -6009,7 +6145,7 @@ type SharePolicy struct {
 
 func (x *SharePolicy) Reset() {
 	*x = SharePolicy{}
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6157,7 @@ func (x *SharePolicy) String() string {
 func (*SharePolicy) ProtoMessage() {}
 
 func (x *SharePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[51]
+	mi := &file_karasu_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6170,7 @@ func (x *SharePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharePolicy.ProtoReflect.Descriptor instead.
 func (*SharePolicy) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SharePolicy) GetMode() string {
@@ -6178,7 +6314,7 @@ type PreviewedRecord struct {
 
 func (x *PreviewedRecord) Reset() {
 	*x = PreviewedRecord{}
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6190,7 +6326,7 @@ func (x *PreviewedRecord) String() string {
 func (*PreviewedRecord) ProtoMessage() {}
 
 func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[52]
+	mi := &file_karasu_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6203,7 +6339,7 @@ func (x *PreviewedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewedRecord.ProtoReflect.Descriptor instead.
 func (*PreviewedRecord) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PreviewedRecord) GetRecord() *Record {
@@ -6308,7 +6444,7 @@ type WithheldWorkload struct {
 
 func (x *WithheldWorkload) Reset() {
 	*x = WithheldWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6320,7 +6456,7 @@ func (x *WithheldWorkload) String() string {
 func (*WithheldWorkload) ProtoMessage() {}
 
 func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[53]
+	mi := &file_karasu_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6333,7 +6469,7 @@ func (x *WithheldWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithheldWorkload.ProtoReflect.Descriptor instead.
 func (*WithheldWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WithheldWorkload) GetJob() string {
@@ -6390,7 +6526,7 @@ type PreviewShareResponse struct {
 
 func (x *PreviewShareResponse) Reset() {
 	*x = PreviewShareResponse{}
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6402,7 +6538,7 @@ func (x *PreviewShareResponse) String() string {
 func (*PreviewShareResponse) ProtoMessage() {}
 
 func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[54]
+	mi := &file_karasu_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6415,7 +6551,7 @@ func (x *PreviewShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewShareResponse.ProtoReflect.Descriptor instead.
 func (*PreviewShareResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PreviewShareResponse) GetRecords() []*PreviewedRecord {
@@ -6525,7 +6661,7 @@ type OmittedSize struct {
 
 func (x *OmittedSize) Reset() {
 	*x = OmittedSize{}
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6537,7 +6673,7 @@ func (x *OmittedSize) String() string {
 func (*OmittedSize) ProtoMessage() {}
 
 func (x *OmittedSize) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[55]
+	mi := &file_karasu_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6550,7 +6686,7 @@ func (x *OmittedSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OmittedSize.ProtoReflect.Descriptor instead.
 func (*OmittedSize) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OmittedSize) GetJob() string {
@@ -6614,7 +6750,7 @@ type SharedMethod struct {
 
 func (x *SharedMethod) Reset() {
 	*x = SharedMethod{}
-	mi := &file_karasu_v1_api_proto_msgTypes[56]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6626,7 +6762,7 @@ func (x *SharedMethod) String() string {
 func (*SharedMethod) ProtoMessage() {}
 
 func (x *SharedMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[56]
+	mi := &file_karasu_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6639,7 +6775,7 @@ func (x *SharedMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedMethod.ProtoReflect.Descriptor instead.
 func (*SharedMethod) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SharedMethod) GetName() string {
@@ -6695,7 +6831,7 @@ type NoiseBudget struct {
 
 func (x *NoiseBudget) Reset() {
 	*x = NoiseBudget{}
-	mi := &file_karasu_v1_api_proto_msgTypes[57]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6707,7 +6843,7 @@ func (x *NoiseBudget) String() string {
 func (*NoiseBudget) ProtoMessage() {}
 
 func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[57]
+	mi := &file_karasu_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6720,7 +6856,7 @@ func (x *NoiseBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoiseBudget.ProtoReflect.Descriptor instead.
 func (*NoiseBudget) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *NoiseBudget) GetLimit() float64 {
@@ -6764,7 +6900,7 @@ type ExactWorkload struct {
 
 func (x *ExactWorkload) Reset() {
 	*x = ExactWorkload{}
-	mi := &file_karasu_v1_api_proto_msgTypes[58]
+	mi := &file_karasu_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6776,7 +6912,7 @@ func (x *ExactWorkload) String() string {
 func (*ExactWorkload) ProtoMessage() {}
 
 func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[58]
+	mi := &file_karasu_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6789,7 +6925,7 @@ func (x *ExactWorkload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExactWorkload.ProtoReflect.Descriptor instead.
 func (*ExactWorkload) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExactWorkload) GetJob() string {
@@ -6829,7 +6965,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[60]
+	mi := &file_karasu_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6841,7 +6977,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[60]
+	mi := &file_karasu_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6854,7 +6990,7 @@ func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Contributor.ProtoReflect.Descriptor instead.
 func (*Sources_Contributor) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43, 0}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *Sources_Contributor) GetOrganisation() string {
@@ -6906,7 +7042,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[61]
+	mi := &file_karasu_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6918,7 +7054,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[61]
+	mi := &file_karasu_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6931,7 +7067,7 @@ func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sources_Omission.ProtoReflect.Descriptor instead.
 func (*Sources_Omission) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_api_proto_rawDescGZIP(), []int{43, 1}
+	return file_karasu_v1_api_proto_rawDescGZIP(), []int{44, 1}
 }
 
 func (x *Sources_Omission) GetReason() string {
@@ -6971,7 +7107,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\targuments\x18\a \x03(\v2\x13.karasu.v1.ArgumentR\targuments\"O\n" +
 	"\rConfiguration\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
-	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xf2\a\n" +
+	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\"\xeb\b\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12/\n" +
 	"\bworkload\x18\x02 \x01(\v2\x13.karasu.v1.WorkloadR\bworkload\x12>\n" +
@@ -7000,13 +7136,18 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"allocation\x18\xb6\x01 \x01(\v2\x18.karasu.v1.RunAllocationR\n" +
 	"allocation\x12$\n" +
-	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03useB\x15\n" +
+	"\x03use\x18\xf0\x01 \x01(\v2\x11.karasu.v1.RunUseR\x03use\x12+\n" +
+	"\x0etable_checksum\x18\xf1\x01 \x01(\aH\x04R\rtableChecksum\x88\x01\x01\x12&\n" +
+	"\fslurm_job_id\x18\xf2\x01 \x01(\tH\x05R\n" +
+	"slurmJobId\x88\x01\x01B\x15\n" +
 	"\x13_time_limit_secondsB\x11\n" +
 	"\x0f_later_versionsB\f\n" +
 	"\n" +
 	"_retractedB\f\n" +
 	"\n" +
-	"_gpu_modelJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xe4\x02\n" +
+	"_gpu_modelB\x11\n" +
+	"\x0f_table_checksumB\x0f\n" +
+	"\r_slurm_job_idJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xe4\x02\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
@@ -7090,21 +7231,34 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x13unconfirmed_records\x18! \x01(\rR\x12unconfirmedRecords\x12+\n" +
 	"\x11arriving_programs\x18\" \x03(\tR\x10arrivingPrograms\x12.\n" +
 	"\x13keeps_used_programs\x18# \x01(\bR\x11keepsUsedPrograms\x12\x1b\n" +
-	"\tapi_level\x18$ \x01(\rR\bapiLevel\"\x92\x01\n" +
+	"\tapi_level\x18$ \x01(\rR\bapiLevel\"\xe1\x01\n" +
 	"\x11ImportRunsRequest\x12\"\n" +
 	"\x04runs\x18\x01 \x03(\v2\x0e.karasu.v1.RunR\x04runs\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12?\n" +
-	"\vinterrupted\x18\x03 \x03(\v2\x1d.karasu.v1.InterruptedAttemptR\vinterrupted\"\xc2\x01\n" +
+	"\vinterrupted\x18\x03 \x03(\v2\x1d.karasu.v1.InterruptedAttemptR\vinterrupted\x12.\n" +
+	"\x05table\x18\x04 \x01(\v2\x18.karasu.v1.ImportedTableR\x05table\x12\x1d\n" +
+	"\n" +
+	"job_prefix\x18\x05 \x01(\tR\tjobPrefix\"\xa4\x01\n" +
+	"\rImportedTable\x12#\n" +
+	"\rname_checksum\x18\x01 \x01(\aR\fnameChecksum\x12\x1b\n" +
+	"\tdate_zone\x18\x02 \x01(\tR\bdateZone\x12\x18\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\x12\x1a\n" +
+	"\breviewed\x18\x04 \x01(\bR\breviewed\x12\x1b\n" +
+	"\tkeep_both\x18\x05 \x01(\bR\bkeepBoth\"\xdc\x01\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\rR\tunchanged\x12:\n" +
 	"\vcorrections\x18\x03 \x03(\v2\x18.karasu.v1.RunCorrectionR\vcorrections\x12\x1c\n" +
 	"\trestarted\x18\x04 \x01(\rR\trestarted\x12\x18\n" +
-	"\ademoted\x18\x05 \x01(\rR\ademoted\"\x7f\n" +
+	"\ademoted\x18\x05 \x01(\rR\ademoted\x12\x18\n" +
+	"\arefused\x18\x06 \x01(\bR\arefused\"\x9f\x01\n" +
 	"\rRunCorrection\x12&\n" +
 	"\x06stored\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x06stored\x12*\n" +
 	"\bimported\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\bimported\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\bR\breplaced\"\x9f\x01\n" +
+	"\breplaced\x18\x03 \x01(\bR\breplaced\x12\x1e\n" +
+	"\n" +
+	"resolution\x18\x04 \x01(\tR\n" +
+	"resolution\"\x9f\x01\n" +
 	"\x0fListRunsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x0e\n" +
@@ -7764,7 +7918,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
@@ -7781,369 +7935,371 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*StatusRequest)(nil),                // 12: karasu.v1.StatusRequest
 	(*StatusResponse)(nil),               // 13: karasu.v1.StatusResponse
 	(*ImportRunsRequest)(nil),            // 14: karasu.v1.ImportRunsRequest
-	(*ImportRunsResponse)(nil),           // 15: karasu.v1.ImportRunsResponse
-	(*RunCorrection)(nil),                // 16: karasu.v1.RunCorrection
-	(*ListRunsRequest)(nil),              // 17: karasu.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),             // 18: karasu.v1.ListRunsResponse
-	(*DeleteRunsRequest)(nil),            // 19: karasu.v1.DeleteRunsRequest
-	(*DeleteRunsResponse)(nil),           // 20: karasu.v1.DeleteRunsResponse
-	(*SearchSettings)(nil),               // 21: karasu.v1.SearchSettings
-	(*Prediction)(nil),                   // 22: karasu.v1.Prediction
-	(*Weight)(nil),                       // 23: karasu.v1.Weight
-	(*Suggestion)(nil),                   // 24: karasu.v1.Suggestion
-	(*SearchStep)(nil),                   // 25: karasu.v1.SearchStep
-	(*SearchState)(nil),                  // 26: karasu.v1.SearchState
-	(*CloseCall)(nil),                    // 27: karasu.v1.CloseCall
-	(*WarmStart)(nil),                    // 28: karasu.v1.WarmStart
-	(*TrialSpending)(nil),                // 29: karasu.v1.TrialSpending
-	(*WorkCheck)(nil),                    // 30: karasu.v1.WorkCheck
-	(*StartSearchRequest)(nil),           // 31: karasu.v1.StartSearchRequest
-	(*StartSearchResponse)(nil),          // 32: karasu.v1.StartSearchResponse
-	(*NextConfigurationRequest)(nil),     // 33: karasu.v1.NextConfigurationRequest
-	(*NextConfigurationResponse)(nil),    // 34: karasu.v1.NextConfigurationResponse
-	(*ReportRunRequest)(nil),             // 35: karasu.v1.ReportRunRequest
-	(*ReportRunResponse)(nil),            // 36: karasu.v1.ReportRunResponse
-	(*UndoReportRequest)(nil),            // 37: karasu.v1.UndoReportRequest
-	(*UndoReportResponse)(nil),           // 38: karasu.v1.UndoReportResponse
-	(*GetSearchRequest)(nil),             // 39: karasu.v1.GetSearchRequest
-	(*GetSearchResponse)(nil),            // 40: karasu.v1.GetSearchResponse
-	(*ListSearchesRequest)(nil),          // 41: karasu.v1.ListSearchesRequest
-	(*ListSearchesResponse)(nil),         // 42: karasu.v1.ListSearchesResponse
-	(*DeleteSearchRequest)(nil),          // 43: karasu.v1.DeleteSearchRequest
-	(*DeleteSearchResponse)(nil),         // 44: karasu.v1.DeleteSearchResponse
-	(*RecommendRequest)(nil),             // 45: karasu.v1.RecommendRequest
-	(*PresentScript)(nil),                // 46: karasu.v1.PresentScript
-	(*Answer)(nil),                       // 47: karasu.v1.Answer
-	(*RecommendResponse)(nil),            // 48: karasu.v1.RecommendResponse
-	(*Sources)(nil),                      // 49: karasu.v1.Sources
-	(*ListPeersRequest)(nil),             // 50: karasu.v1.ListPeersRequest
-	(*Peer)(nil),                         // 51: karasu.v1.Peer
-	(*ListPeersResponse)(nil),            // 52: karasu.v1.ListPeersResponse
-	(*ListTopicsRequest)(nil),            // 53: karasu.v1.ListTopicsRequest
-	(*Topic)(nil),                        // 54: karasu.v1.Topic
-	(*ListTopicsResponse)(nil),           // 55: karasu.v1.ListTopicsResponse
-	(*PreviewShareRequest)(nil),          // 56: karasu.v1.PreviewShareRequest
-	(*SharePolicy)(nil),                  // 57: karasu.v1.SharePolicy
-	(*PreviewedRecord)(nil),              // 58: karasu.v1.PreviewedRecord
-	(*WithheldWorkload)(nil),             // 59: karasu.v1.WithheldWorkload
-	(*PreviewShareResponse)(nil),         // 60: karasu.v1.PreviewShareResponse
-	(*OmittedSize)(nil),                  // 61: karasu.v1.OmittedSize
-	(*SharedMethod)(nil),                 // 62: karasu.v1.SharedMethod
-	(*NoiseBudget)(nil),                  // 63: karasu.v1.NoiseBudget
-	(*ExactWorkload)(nil),                // 64: karasu.v1.ExactWorkload
-	nil,                                  // 65: karasu.v1.PresentScript.ReplacementsEntry
-	(*Sources_Contributor)(nil),          // 66: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 67: karasu.v1.Sources.Omission
-	nil,                                  // 68: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 69: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 70: karasu.v1.ResourceMetrics
-	(*RunDoubt)(nil),                     // 71: karasu.v1.RunDoubt
-	(*RunUse)(nil),                       // 72: karasu.v1.RunUse
-	(*WatchedFolder)(nil),                // 73: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 74: karasu.v1.Pricing
-	(Verdict)(0),                         // 75: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 76: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 77: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 78: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 79: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 80: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 81: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 82: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 83: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 84: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 85: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 86: karasu.v1.Refusal
-	(*Record)(nil),                       // 87: karasu.v1.Record
-	(*RunSummary)(nil),                   // 88: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 89: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 90: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 91: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 92: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 93: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 94: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 95: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 96: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 97: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 98: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 99: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 100: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 101: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 102: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 103: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 104: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 105: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 106: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 107: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 108: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 109: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 110: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 111: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 112: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 113: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 114: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 115: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 116: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 117: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 118: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 119: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 120: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 121: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 122: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 123: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 124: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 125: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 126: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 127: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 128: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 129: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 130: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 131: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 132: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 133: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 134: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 135: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 136: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 137: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 138: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 139: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 140: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 141: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 142: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 143: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 144: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 145: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 146: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 147: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 148: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 149: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 150: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 151: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 152: karasu.v1.BackupResponse
+	(*ImportedTable)(nil),                // 15: karasu.v1.ImportedTable
+	(*ImportRunsResponse)(nil),           // 16: karasu.v1.ImportRunsResponse
+	(*RunCorrection)(nil),                // 17: karasu.v1.RunCorrection
+	(*ListRunsRequest)(nil),              // 18: karasu.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),             // 19: karasu.v1.ListRunsResponse
+	(*DeleteRunsRequest)(nil),            // 20: karasu.v1.DeleteRunsRequest
+	(*DeleteRunsResponse)(nil),           // 21: karasu.v1.DeleteRunsResponse
+	(*SearchSettings)(nil),               // 22: karasu.v1.SearchSettings
+	(*Prediction)(nil),                   // 23: karasu.v1.Prediction
+	(*Weight)(nil),                       // 24: karasu.v1.Weight
+	(*Suggestion)(nil),                   // 25: karasu.v1.Suggestion
+	(*SearchStep)(nil),                   // 26: karasu.v1.SearchStep
+	(*SearchState)(nil),                  // 27: karasu.v1.SearchState
+	(*CloseCall)(nil),                    // 28: karasu.v1.CloseCall
+	(*WarmStart)(nil),                    // 29: karasu.v1.WarmStart
+	(*TrialSpending)(nil),                // 30: karasu.v1.TrialSpending
+	(*WorkCheck)(nil),                    // 31: karasu.v1.WorkCheck
+	(*StartSearchRequest)(nil),           // 32: karasu.v1.StartSearchRequest
+	(*StartSearchResponse)(nil),          // 33: karasu.v1.StartSearchResponse
+	(*NextConfigurationRequest)(nil),     // 34: karasu.v1.NextConfigurationRequest
+	(*NextConfigurationResponse)(nil),    // 35: karasu.v1.NextConfigurationResponse
+	(*ReportRunRequest)(nil),             // 36: karasu.v1.ReportRunRequest
+	(*ReportRunResponse)(nil),            // 37: karasu.v1.ReportRunResponse
+	(*UndoReportRequest)(nil),            // 38: karasu.v1.UndoReportRequest
+	(*UndoReportResponse)(nil),           // 39: karasu.v1.UndoReportResponse
+	(*GetSearchRequest)(nil),             // 40: karasu.v1.GetSearchRequest
+	(*GetSearchResponse)(nil),            // 41: karasu.v1.GetSearchResponse
+	(*ListSearchesRequest)(nil),          // 42: karasu.v1.ListSearchesRequest
+	(*ListSearchesResponse)(nil),         // 43: karasu.v1.ListSearchesResponse
+	(*DeleteSearchRequest)(nil),          // 44: karasu.v1.DeleteSearchRequest
+	(*DeleteSearchResponse)(nil),         // 45: karasu.v1.DeleteSearchResponse
+	(*RecommendRequest)(nil),             // 46: karasu.v1.RecommendRequest
+	(*PresentScript)(nil),                // 47: karasu.v1.PresentScript
+	(*Answer)(nil),                       // 48: karasu.v1.Answer
+	(*RecommendResponse)(nil),            // 49: karasu.v1.RecommendResponse
+	(*Sources)(nil),                      // 50: karasu.v1.Sources
+	(*ListPeersRequest)(nil),             // 51: karasu.v1.ListPeersRequest
+	(*Peer)(nil),                         // 52: karasu.v1.Peer
+	(*ListPeersResponse)(nil),            // 53: karasu.v1.ListPeersResponse
+	(*ListTopicsRequest)(nil),            // 54: karasu.v1.ListTopicsRequest
+	(*Topic)(nil),                        // 55: karasu.v1.Topic
+	(*ListTopicsResponse)(nil),           // 56: karasu.v1.ListTopicsResponse
+	(*PreviewShareRequest)(nil),          // 57: karasu.v1.PreviewShareRequest
+	(*SharePolicy)(nil),                  // 58: karasu.v1.SharePolicy
+	(*PreviewedRecord)(nil),              // 59: karasu.v1.PreviewedRecord
+	(*WithheldWorkload)(nil),             // 60: karasu.v1.WithheldWorkload
+	(*PreviewShareResponse)(nil),         // 61: karasu.v1.PreviewShareResponse
+	(*OmittedSize)(nil),                  // 62: karasu.v1.OmittedSize
+	(*SharedMethod)(nil),                 // 63: karasu.v1.SharedMethod
+	(*NoiseBudget)(nil),                  // 64: karasu.v1.NoiseBudget
+	(*ExactWorkload)(nil),                // 65: karasu.v1.ExactWorkload
+	nil,                                  // 66: karasu.v1.PresentScript.ReplacementsEntry
+	(*Sources_Contributor)(nil),          // 67: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 68: karasu.v1.Sources.Omission
+	nil,                                  // 69: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 70: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 71: karasu.v1.ResourceMetrics
+	(*RunDoubt)(nil),                     // 72: karasu.v1.RunDoubt
+	(*RunUse)(nil),                       // 73: karasu.v1.RunUse
+	(*WatchedFolder)(nil),                // 74: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 75: karasu.v1.Pricing
+	(Verdict)(0),                         // 76: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 77: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 78: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 79: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 80: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 81: karasu.v1.RequestAdvice
+	(*JobAnalysis)(nil),                  // 82: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 83: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 84: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 85: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 86: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 87: karasu.v1.Refusal
+	(*Record)(nil),                       // 88: karasu.v1.Record
+	(*RunSummary)(nil),                   // 89: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 90: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 91: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 92: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 93: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 94: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 95: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 96: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 97: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 98: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 99: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 100: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 101: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 102: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 103: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 104: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 105: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 106: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 107: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 108: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 109: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 110: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 111: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 112: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 113: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 114: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 115: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 116: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 117: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 118: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 119: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 120: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 121: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 122: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 123: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 124: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 125: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 126: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 127: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 128: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 129: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 130: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 131: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 132: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 133: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 134: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 135: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 136: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 137: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 138: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 139: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 140: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 141: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 142: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 143: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 144: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 145: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 146: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 147: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 148: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 149: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 150: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 151: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 152: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 153: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	69,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	70,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	6,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	7,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	70,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	71,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	11,  // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	71,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
+	72,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
 	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
 	9,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
-	72,  // 9: karasu.v1.Run.use:type_name -> karasu.v1.RunUse
+	73,  // 9: karasu.v1.Run.use:type_name -> karasu.v1.RunUse
 	2,   // 10: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	73,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	74,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	8,   // 12: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	10,  // 13: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
-	16,  // 14: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	8,   // 15: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	8,   // 16: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	8,   // 17: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	6,   // 18: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	7,   // 19: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	74,  // 20: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	7,   // 21: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	75,  // 22: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	22,  // 23: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	23,  // 24: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	22,  // 25: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	22,  // 26: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	22,  // 27: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	8,   // 28: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	21,  // 29: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	25,  // 30: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	22,  // 31: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	23,  // 32: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	24,  // 33: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	25,  // 34: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	7,   // 35: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	76,  // 36: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	22,  // 37: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	77,  // 38: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	28,  // 39: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	29,  // 40: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	22,  // 41: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	78,  // 42: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	30,  // 43: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	47,  // 44: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
-	79,  // 45: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	80,  // 46: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	27,  // 47: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 48: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	7,   // 49: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 50: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	7,   // 51: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	7,   // 52: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	7,   // 53: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	7,   // 54: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	7,   // 55: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	21,  // 56: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	8,   // 57: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	7,   // 58: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	26,  // 59: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	7,   // 60: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	24,  // 61: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	7,   // 62: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 63: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	71,  // 64: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 65: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	72,  // 66: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
-	26,  // 67: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	22,  // 68: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	26,  // 69: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	8,   // 70: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	46,  // 71: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
-	26,  // 72: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	26,  // 73: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	21,  // 74: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	7,   // 75: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	46,  // 76: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
-	7,   // 77: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
-	7,   // 78: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
-	65,  // 79: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
-	4,   // 80: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
-	22,  // 81: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
-	22,  // 82: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
-	5,   // 83: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
-	7,   // 84: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
-	47,  // 85: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
-	22,  // 86: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	23,  // 87: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	22,  // 88: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	22,  // 89: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	24,  // 90: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	81,  // 91: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	76,  // 92: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	7,   // 93: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	22,  // 94: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	82,  // 95: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	83,  // 96: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	22,  // 97: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	84,  // 98: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	49,  // 99: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	22,  // 100: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	77,  // 101: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	85,  // 102: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	78,  // 103: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	22,  // 104: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	79,  // 105: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	27,  // 106: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 107: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	66,  // 108: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	67,  // 109: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	86,  // 110: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	51,  // 111: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	54,  // 112: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	87,  // 113: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	88,  // 114: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	89,  // 115: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	90,  // 116: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	91,  // 117: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	92,  // 118: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	93,  // 119: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	94,  // 120: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	95,  // 121: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	96,  // 122: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	58,  // 123: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	59,  // 124: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	57,  // 125: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	58,  // 126: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	68,  // 127: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	63,  // 128: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	62,  // 129: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	61,  // 130: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	64,  // 131: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	12,  // 132: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	14,  // 133: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	17,  // 134: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	19,  // 135: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	97,  // 136: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	98,  // 137: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	99,  // 138: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	100, // 139: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	101, // 140: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	31,  // 141: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	33,  // 142: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	35,  // 143: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	37,  // 144: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	39,  // 145: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	41,  // 146: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	43,  // 147: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	45,  // 148: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	102, // 149: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	103, // 150: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	104, // 151: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	105, // 152: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	106, // 153: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	107, // 154: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	108, // 155: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	109, // 156: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	110, // 157: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	111, // 158: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	112, // 159: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	113, // 160: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	50,  // 161: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	114, // 162: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	115, // 163: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	53,  // 164: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	116, // 165: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	117, // 166: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	118, // 167: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	119, // 168: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	120, // 169: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	56,  // 170: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	121, // 171: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	122, // 172: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	123, // 173: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	124, // 174: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	13,  // 175: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	15,  // 176: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	18,  // 177: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	20,  // 178: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	125, // 179: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	126, // 180: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	127, // 181: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	128, // 182: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	129, // 183: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	32,  // 184: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	34,  // 185: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	36,  // 186: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	38,  // 187: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	40,  // 188: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	42,  // 189: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	44,  // 190: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	48,  // 191: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	130, // 192: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	131, // 193: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	132, // 194: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	133, // 195: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	134, // 196: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	135, // 197: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	136, // 198: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	137, // 199: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	138, // 200: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	139, // 201: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	140, // 202: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	141, // 203: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	52,  // 204: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	142, // 205: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	143, // 206: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	55,  // 207: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	144, // 208: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	145, // 209: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	146, // 210: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	147, // 211: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	148, // 212: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	60,  // 213: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	149, // 214: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	150, // 215: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	151, // 216: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	152, // 217: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	175, // [175:218] is the sub-list for method output_type
-	132, // [132:175] is the sub-list for method input_type
-	132, // [132:132] is the sub-list for extension type_name
-	132, // [132:132] is the sub-list for extension extendee
-	0,   // [0:132] is the sub-list for field type_name
+	15,  // 14: karasu.v1.ImportRunsRequest.table:type_name -> karasu.v1.ImportedTable
+	17,  // 15: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
+	8,   // 16: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	8,   // 17: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	8,   // 18: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	6,   // 19: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	7,   // 20: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	75,  // 21: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	7,   // 22: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	76,  // 23: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	23,  // 24: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	24,  // 25: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	23,  // 26: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	23,  // 27: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	23,  // 28: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	8,   // 29: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	22,  // 30: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	26,  // 31: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	23,  // 32: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	24,  // 33: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	25,  // 34: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	26,  // 35: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	7,   // 36: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	77,  // 37: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	23,  // 38: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	78,  // 39: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	29,  // 40: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	30,  // 41: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	23,  // 42: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	79,  // 43: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	31,  // 44: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	48,  // 45: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
+	80,  // 46: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	81,  // 47: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	28,  // 48: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 49: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	7,   // 50: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	3,   // 51: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	7,   // 52: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	7,   // 53: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	7,   // 54: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	7,   // 55: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	7,   // 56: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	22,  // 57: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	8,   // 58: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	7,   // 59: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	27,  // 60: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	7,   // 61: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	25,  // 62: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	7,   // 63: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 64: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	72,  // 65: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 66: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	73,  // 67: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
+	27,  // 68: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	23,  // 69: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	27,  // 70: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	8,   // 71: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	47,  // 72: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
+	27,  // 73: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	27,  // 74: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	22,  // 75: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	7,   // 76: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	47,  // 77: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
+	7,   // 78: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
+	7,   // 79: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
+	66,  // 80: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
+	4,   // 81: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
+	23,  // 82: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
+	23,  // 83: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
+	5,   // 84: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
+	7,   // 85: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
+	48,  // 86: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
+	23,  // 87: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	24,  // 88: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	23,  // 89: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	23,  // 90: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	25,  // 91: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	82,  // 92: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	77,  // 93: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	7,   // 94: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	23,  // 95: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	83,  // 96: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	84,  // 97: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	23,  // 98: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	85,  // 99: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	50,  // 100: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	23,  // 101: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	78,  // 102: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	86,  // 103: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	79,  // 104: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	23,  // 105: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	80,  // 106: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	28,  // 107: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 108: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	67,  // 109: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	68,  // 110: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	87,  // 111: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	52,  // 112: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	55,  // 113: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	88,  // 114: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	89,  // 115: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	90,  // 116: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	91,  // 117: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	92,  // 118: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	93,  // 119: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	94,  // 120: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	95,  // 121: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	96,  // 122: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	97,  // 123: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	59,  // 124: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	60,  // 125: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	58,  // 126: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	59,  // 127: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	69,  // 128: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	64,  // 129: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	63,  // 130: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	62,  // 131: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	65,  // 132: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	12,  // 133: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	14,  // 134: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	18,  // 135: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	20,  // 136: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	98,  // 137: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	99,  // 138: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	100, // 139: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	101, // 140: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	102, // 141: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	32,  // 142: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	34,  // 143: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	36,  // 144: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	38,  // 145: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	40,  // 146: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	42,  // 147: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	44,  // 148: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	46,  // 149: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	103, // 150: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	104, // 151: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	105, // 152: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	106, // 153: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	107, // 154: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	108, // 155: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	109, // 156: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	110, // 157: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	111, // 158: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	112, // 159: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	113, // 160: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	114, // 161: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	51,  // 162: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	115, // 163: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	116, // 164: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	54,  // 165: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	117, // 166: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	118, // 167: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	119, // 168: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	120, // 169: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	121, // 170: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	57,  // 171: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	122, // 172: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	123, // 173: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	124, // 174: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	125, // 175: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	13,  // 176: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	16,  // 177: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	19,  // 178: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	21,  // 179: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	126, // 180: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	127, // 181: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	128, // 182: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	129, // 183: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	130, // 184: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	33,  // 185: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	35,  // 186: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	37,  // 187: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	39,  // 188: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	41,  // 189: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	43,  // 190: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	45,  // 191: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	49,  // 192: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	131, // 193: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	132, // 194: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	133, // 195: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	134, // 196: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	135, // 197: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	136, // 198: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	137, // 199: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	138, // 200: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	139, // 201: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	140, // 202: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	141, // 203: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	142, // 204: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	53,  // 205: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	143, // 206: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	144, // 207: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	56,  // 208: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	145, // 209: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	146, // 210: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	147, // 211: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	148, // 212: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	149, // 213: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	61,  // 214: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	150, // 215: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	151, // 216: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	152, // 217: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	153, // 218: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	176, // [176:219] is the sub-list for method output_type
+	133, // [133:176] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -8170,21 +8326,21 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_stage_proto_init()
 	file_karasu_v1_throughput_proto_init()
 	file_karasu_v1_api_proto_msgTypes[2].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[15].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[19].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[23].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[17].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[20].OneofWrappers = []any{}
 	file_karasu_v1_api_proto_msgTypes[24].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[40].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[42].OneofWrappers = []any{}
-	file_karasu_v1_api_proto_msgTypes[45].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[25].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[41].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[43].OneofWrappers = []any{}
+	file_karasu_v1_api_proto_msgTypes[46].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   63,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

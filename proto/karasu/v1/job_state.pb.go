@@ -47,6 +47,8 @@ type StoredJob struct {
 	PendingSizes bool `protobuf:"varint,181,opt,name=pending_sizes,json=pendingSizes,proto3" json:"pending_sizes,omitempty"`
 	// Runs have been deleted or replaced, and the others have not been checked for a change of unit since.
 	UncheckedSizes bool `protobuf:"varint,185,opt,name=unchecked_sizes,json=uncheckedSizes,proto3" json:"unchecked_sizes,omitempty"`
+	// A run of the job has had a slurm_job_id.
+	HasSlurmRuns bool `protobuf:"varint,186,opt,name=has_slurm_runs,json=hasSlurmRuns,proto3" json:"has_slurm_runs,omitempty"`
 	// The attempts that Slurm has interrupted, oldest first.
 	Interrupted []*StoredAttempt `protobuf:"bytes,182,rep,name=interrupted,proto3" json:"interrupted,omitempty"`
 	// The sorted marks of the rows that an import has announced, and that have had no review.
@@ -168,6 +170,13 @@ func (x *StoredJob) GetPendingSizes() bool {
 func (x *StoredJob) GetUncheckedSizes() bool {
 	if x != nil {
 		return x.UncheckedSizes
+	}
+	return false
+}
+
+func (x *StoredJob) GetHasSlurmRuns() bool {
+	if x != nil {
+		return x.HasSlurmRuns
 	}
 	return false
 }
@@ -786,7 +795,7 @@ var File_karasu_v1_job_state_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\n" +
-	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\x84\x06\n" +
+	"\x19karasu/v1/job_state.proto\x12\tkarasu.v1\x1a\x14karasu/v1/jobs.proto\x1a\x17karasu/v1/pricing.proto\"\xab\x06\n" +
 	"\tStoredJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x121\n" +
 	"\acurrent\x18\x02 \x01(\v2\x17.karasu.v1.StoredChoiceR\acurrent\x124\n" +
@@ -799,7 +808,8 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\abilling\x18\xa0\x01 \x01(\v2\x17.karasu.v1.BillingRatesR\abilling\x12\x1d\n" +
 	"\tallocated\x18\xb4\x01 \x01(\bR\tallocated\x12$\n" +
 	"\rpending_sizes\x18\xb5\x01 \x01(\bR\fpendingSizes\x12(\n" +
-	"\x0funchecked_sizes\x18\xb9\x01 \x01(\bR\x0euncheckedSizes\x12;\n" +
+	"\x0funchecked_sizes\x18\xb9\x01 \x01(\bR\x0euncheckedSizes\x12%\n" +
+	"\x0ehas_slurm_runs\x18\xba\x01 \x01(\bR\fhasSlurmRuns\x12;\n" +
 	"\vinterrupted\x18\xb6\x01 \x03(\v2\x18.karasu.v1.StoredAttemptR\vinterrupted\x12(\n" +
 	"\x0funreviewed_rows\x18\xb7\x01 \x03(\x06R\x0eunreviewedRows\x12>\n" +
 	"\vrespellings\x18\xb8\x01 \x03(\v2\x1b.karasu.v1.StoredRespellingR\vrespellings\x12B\n" +

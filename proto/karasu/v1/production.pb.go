@@ -208,9 +208,11 @@ type ResourceUsage struct {
 	LargestScriptMib     uint32 `protobuf:"varint,14,opt,name=largest_script_mib,json=largestScriptMib,proto3" json:"largest_script_mib,omitempty"`
 	LargestScriptSeconds uint32 `protobuf:"varint,15,opt,name=largest_script_seconds,json=largestScriptSeconds,proto3" json:"largest_script_seconds,omitempty"`
 	// The CPU time of all steps, and the CPUs and tasks that the job got. All are 0 for a job with GPUs or several nodes.
-	CpuSeconds    float64 `protobuf:"fixed64,16,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"`
-	Cpus          uint32  `protobuf:"varint,17,opt,name=cpus,proto3" json:"cpus,omitempty"`
-	Tasks         uint32  `protobuf:"varint,18,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	CpuSeconds float64 `protobuf:"fixed64,16,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"`
+	Cpus       uint32  `protobuf:"varint,17,opt,name=cpus,proto3" json:"cpus,omitempty"`
+	Tasks      uint32  `protobuf:"varint,18,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	// Slurm's JobID, by which a row of its accounting is recognised.
+	JobId         string `protobuf:"bytes,19,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +371,13 @@ func (x *ResourceUsage) GetTasks() uint32 {
 		return x.Tasks
 	}
 	return 0
+}
+
+func (x *ResourceUsage) GetJobId() string {
+	if x != nil {
+		return x.JobId
+	}
+	return ""
 }
 
 // RunUse is what a run's processes have consumed. A figure of 0 is unknown.
@@ -537,7 +546,7 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\tobjection\x18\x04 \x01(\tR\tobjection\x12\x1c\n" +
 	"\toverrides\x18\x05 \x01(\bR\toverrides\x12$\n" +
 	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\x12&\n" +
-	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\x95\x05\n" +
+	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\xac\x05\n" +
 	"\rResourceUsage\x12.\n" +
 	"\x06ending\x18\x01 \x01(\x0e2\x16.karasu.v1.UsageEndingR\x06ending\x12\x19\n" +
 	"\bpeak_mib\x18\x02 \x01(\rR\apeakMib\x12\x1f\n" +
@@ -561,7 +570,8 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\vcpu_seconds\x18\x10 \x01(\x01R\n" +
 	"cpuSeconds\x12\x12\n" +
 	"\x04cpus\x18\x11 \x01(\rR\x04cpus\x12\x14\n" +
-	"\x05tasks\x18\x12 \x01(\rR\x05tasks\"m\n" +
+	"\x05tasks\x18\x12 \x01(\rR\x05tasks\x12\x15\n" +
+	"\x06job_id\x18\x13 \x01(\tR\x05jobId\"m\n" +
 	"\x06RunUse\x12\x1f\n" +
 	"\vcpu_seconds\x18\x01 \x01(\x01R\n" +
 	"cpuSeconds\x12\x1d\n" +

@@ -2,14 +2,13 @@ package allocation
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
 // A table counts cores, ranks or GPUs. Cores and GPUs follow the rules of [Sizes] like any others. This file has the
-// rules for ranks, which have a [model.Allocation.Part], and for counts that may be physical cores.
+// rules for ranks, which have a [model.Allocation.Part].
 
 // ThreadsPerCore is the number of vCPUs in a physical core, where they differ.
 const ThreadsPerCore = 2
@@ -63,18 +62,6 @@ func sizeIn(unit catalog.Part, a model.Allocation) model.Configuration {
 	return model.Configuration{MachineType: unit.MachineType(), ScaleOut: a.CPUs / unit.CPUs}
 }
 
-// coresOf returns the physical cores of a node whose vCPUs are threads.
-func coresOf(node catalog.MachineType) int { return max(int(node.VCPUs)/ThreadsPerCore, 1) }
-
-// countsPhysicalCores reports whether a study more likely has physical cores on whole nodes than vCPUs on half ones. That
-// is so if all of its counts allow both readings, some exceed a node, and nothing else counts parts. Such runs are in doubt.
-func (g *group) countsPhysicalCores() bool {
-	countsVCPUs := func(s Shape) bool { return !s.Allocation.MayBeCores || s.Allocation.CPUs%coresOf(g.node) != 0 }
-	exceedsNode := func(s Shape) bool { return float64(s.Allocation.CPUs) > g.node.VCPUs }
-	isPart := func(name string) bool { return name != g.node.Name }
-	return g.hasThreads && !slices.ContainsFunc(g.runs, countsVCPUs) && slices.ContainsFunc(g.runs, exceedsNode) && !slices.ContainsFunc(g.stated, isPart)
-}
-
 // SameSize reports whether a row of a table and a stored run had the same resources, in whatever units they are counted.
 func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if row.Infrastructure != stored.Infrastructure {
@@ -98,8 +85,8 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if !row.Allocation.IsKnown() {
 		return row.Size == stored.Size || describesAllocation(row, stored.Allocation, node)
 	}
-	if row.Allocation.MayBeCores && stored.Allocation.IsKnown() { // the stored size may be either reading
-		return row.Allocation.CPUs == stored.Allocation.CPUs
+	if a := row.Allocation; a.Nodes > 0 && a.CPUs > 0 && a.Part == "" && stored.Size.MachineType == node.Name && !stored.Allocation.IsKnown() {
+		return a.Nodes == stored.Size.ScaleOut // it was read without its column of cores
 	}
 	// A stored size is outdated if the catalog has been corrected since, so the allocations must agree too.
 	own, other := withWholeNodes(row.Allocation, node), withWholeNodes(stored.Allocation, node)
@@ -132,8 +119,6 @@ func describesAllocation(s Shape, a model.Allocation, node catalog.MachineType) 
 		return keepsLayout(a, part) && a.GPUs == count*part.GPUs
 	case isPart && s.Size.MachineType != node.Name:
 		return keepsLayout(a, part) && a.CPUs == count*part.CPUs
-	case a.MayBeCores && s.Allocation.MayBeCores:
-		return a.CPUs == count*coresOf(node)
 	case a.GPUs > 0:
 		return whole.GPUs == count*node.GPUs && cmp.Or(a.Nodes, count) == count
 	default:

@@ -68,7 +68,7 @@ func Adopt(stored, row model.Run) model.Run {
 		return stored
 	}
 	a := row.Allocation
-	a.RunID, a.MayBeCores = stored.Allocation.RunID, a.MayBeCores && stored.Doubts.Has(model.DoubtPhysicalCores)
+	a.RunID = stored.Allocation.RunID
 	stored.Allocation = a
 	return stored
 }

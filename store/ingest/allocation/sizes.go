@@ -34,7 +34,7 @@ func ShapeOf(r *model.Run) Shape {
 	if a.IsKnown() {
 		return s
 	}
-	a.MayBeCores, s.IsReplaced = r.Doubts.Has(model.DoubtPhysicalCores), r.Doubts.Has(model.DoubtReplaced)
+	s.IsReplaced = r.Doubts.Has(model.DoubtReplaced)
 	s.WasStarted = r.Origin != "" || r.Trial && !r.Workload.IsPerUnit()
 	if s.Infrastructure == model.Unlabelled && s.Size.MachineType == anyGPU {
 		s.GPUModel = r.GPUModel
@@ -71,7 +71,8 @@ func Stating(infrastructure, machineType string) Shape {
 //  6. All such runs have the same CPUs on each node, and some have several nodes: those CPUs, as in 4xbatch-32cpu.
 //  7. Otherwise: cores.
 //
-// A table's ranks are counted in nodes or else as themselves, as [keepsLayout] and [group.countsPhysicalCores] describe.
+// A table's ranks are counted in nodes or else as themselves, as [keepsLayout] describes. A run whose count may
+// be one of physical cores keeps its size.
 // Once a job's tables count parts of one type of node, they do so on all, as the tables themselves do.
 // Runs without a machine type get a stand-in, by [onStandIns] and [withOneName].
 func Sizes(shapes []Shape, machines *catalog.Catalog) map[Shape]model.Configuration {
@@ -166,7 +167,7 @@ type group struct {
 
 func (g *group) add(s Shape) {
 	switch name := s.Size.MachineType; {
-	case s.Allocation.IsKnown():
+	case s.Allocation.IsKnown() && !s.Allocation.MayBeCores:
 		g.runs = append(g.runs, s)
 	case s.IsReplaced:
 	case strings.EqualFold(name, g.node.Name):
@@ -216,11 +217,6 @@ func (g *group) units() (units []catalog.Part) {
 
 // onNodes returns the rules of [Sizes] for a node that the catalog has.
 func (g *group) onNodes(jobHasGPUs bool) func(model.Allocation) model.Configuration {
-	if g.countsPhysicalCores() {
-		return func(a model.Allocation) model.Configuration {
-			return model.Configuration{MachineType: g.node.Name, ScaleOut: a.CPUs / coresOf(g.node)}
-		}
-	}
 	nodeCPUs, nodeGPUs := max(int(g.node.VCPUs), 1), max(g.node.GPUs, 1)
 	// If the catalog gives the node no GPUs, no size can count them.
 	usesGPUs := func(a model.Allocation) bool { return a.GPUs > 0 && g.node.GPUs > 0 }

@@ -68,15 +68,13 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 		t.holdMixedGPUs(p, record, &r)
 		t.doubtOtherGPU(p, record, &r)
 		t.noteGPUParts(p, record)
-		t.doubtUnclearGPUs(p, record, &r)
 		t.holdUncountedGPUs(p, record, r)
-		t.holdUnclearCells(p, record, r)
-		t.reportDoubts(record, r)
-		t.reportReread(p, record, r)
+		t.holdRunWithoutGPU(p, record, r)
 		t.unused.see(p, record, r)
 		return r, nil
+	case errors.Is(err, ErrAmbiguous) && summaryLabelAt(record) == absent:
+		return model.Run{}, err
 	case errors.As(err, &skip):
-		t.reportSkipped(record)
 		t.reportInterruption(p, record, skip)
 		return model.Run{}, skip
 	case summaryLabelAt(record) != absent:

@@ -55,25 +55,6 @@ func (t *Table) ask(doubt model.Doubt, question string) {
 	t.note("%s; also add --replace if the table is already stored", question)
 }
 
-// HasOpenQuestion reports whether a run is in doubt until a flag or the catalog says how to read its table.
-func HasOpenQuestion(r model.Run) bool {
-	lacksTypeOfGPU := r.Doubts.Has(model.DoubtMixedGPUs, model.DoubtOtherGPU)
-	hasUnclearGPUs := r.Doubts.Has(model.DoubtMovedToOtherGPU, model.DoubtMergedGPUs, model.DoubtUncountedGPUs, model.DoubtGPUsPerNode)
-	hasUnusedGPUs := countsGPUs(r.Doubts.Find(model.DoubtUnequalWork).Subject)
-	return HasAmbiguousCount(r) || lacksTypeOfGPU || hasUnclearGPUs || hasUnusedGPUs || questionOf(r).Exists()
-}
-
-// questionOf returns the doubt that [Table.ask] has given a run, if any.
-func questionOf(r model.Run) model.Doubt {
-	return r.Doubts.Find(model.DoubtOtherRuntime, model.DoubtIncludedWait, model.DoubtOtherSize, model.DoubtTotalThreads)
-}
-
-// WasInQuestion reports whether a stored run is a row of this table whose time or size was ambiguous.
-func (a Account) WasInQuestion(r model.Run) bool {
-	question := questionOf(r)
-	return question.Exists() && question.Checksum == a.Checksum
-}
-
 // IsGuessAtFile reports whether a doubt is that of a guess at a file with this table's name, whatever its rows were.
 func (a Account) IsGuessAtFile(d model.Doubt) bool {
 	return d.Reason == model.DoubtGuessedReading && d.Subject == a.Doubt.Subject

@@ -12,6 +12,9 @@ import (
 func TestCountsInCellsBesideMachineTypes(t *testing.T) {
 	const one = "xa100-16cpu-1gpu"
 	onFour, inCloud := inLab("machine_type", "a100"), inLab("infrastructure", "aws-ec2")
+	inTotal := inLab("machine_type", "a100")
+	inTotal.GPUCounts = runtable.OnAllNodes
+	const asks = "add --gpu-counts each"
 	for _, c := range []struct {
 		name, rows, want, note string
 		options                runtable.Options
@@ -24,14 +27,15 @@ func TestCountsInCellsBesideMachineTypes(t *testing.T) {
 		{"no counts", "gpu,machine_type,time|T4,large-t4,175|L4,large-l4,100", "1xlarge-l4 1xlarge-t4", "", inLab()},
 		{"cores of the model", "gpu,cuda_cores,machine_type,nodes,time|1x T4,40,large-t4,1,175|1x L4,72,large-l4,1,100", "1xlarge-l4-8cpu-1gpu 1xlarge-t4-8cpu-1gpu", "", inLab()},
 
-		{"totals beyond a node", "gpu,nodes,time|2x A100,1,1000|4x A100,2,520|12x A100,6,280", "12" + one + " 4" + one + " 2" + one, "of all nodes", onFour},
-		{"totals of full nodes", "gpu,nodes,time|4x A100,1,1000|8x A100,2,520", "2xa100 1xa100", "of all nodes", onFour},
-		{"counts that the nodes cannot share", "gpu,nodes,time|2x A100,1,1000|2x A100,4,520", "8" + one + " 2" + one, "of each node", onFour},
-		{"full nodes", "gpu,nodes,time|4x A100,2,1000|4x A100,4,520", "4xa100 2xa100", "of each node", onFour},
-		{"both readings", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", "4xa100 2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
-		{"a study of placement", "gpu,nodes,time|A100,1,1000|4x A100,1,300|4x A100,2,280", "2xa100 1xa100 1xa100 (held)", "of each node or of all nodes", onFour},
-		{"neither reading", "gpu,nodes,time|8x A100,1,1000|8x A100,2,540", "2xa100 1xa100 (held)", "of each node or of all nodes", onFour},
-		{"a column of counts beside nodes", "gpu,gpus,nodes,runtime_s|A100,2,1,1000|A100,4,2,540", "2xa100 2" + one, `--size "gpus=gpus"`, onFour},
+		{"totals beyond a node", "gpu,nodes,time|2x A100,1,1000|4x A100,2,520|12x A100,6,280", "12" + one + " 4" + one + " 2" + one, "", inTotal},
+		{"the same without the flag", "gpu,nodes,time|2x A100,1,1000|4x A100,2,520|12x A100,6,280", asks, "", onFour},
+		{"totals of full nodes", "gpu,nodes,time|4x A100,1,1000|8x A100,2,520", "2xa100 1xa100", "", onFour},
+		{"counts that the nodes cannot share", "gpu,nodes,time|2x A100,1,1000|2x A100,4,520", "8" + one + " 2" + one, "", onFour},
+		{"full nodes", "gpu,nodes,time|4x A100,2,1000|4x A100,4,520", "4xa100 2xa100", "", onFour},
+		{"both readings", "gpu,nodes,time|A100,1,1000|2x A100,2,520|4x A100,4,280", asks, "", onFour},
+		{"a study of placement", "gpu,nodes,time|A100,1,1000|4x A100,1,300|4x A100,2,280", asks, "", onFour},
+		{"neither reading", "gpu,nodes,time|8x A100,1,1000|8x A100,2,540", asks, "", onFour},
+		{"a column of counts beside nodes", "gpu,gpus,nodes,runtime_s|A100,2,1,1000|A100,4,2,540", asks, "", onFour},
 		{"such a column that fits only each node", "gpus,nodes,runtime_s|2,1,1000|2,4,300", "8" + one + " 2" + one, "", onFour},
 		{"a column of GPUs per node", "gpus_per_node,nodes,runtime_s|2,1,1000|2,2,540", "4" + one + " 2" + one, "", onFour},
 		{"a total beside the GPUs per node", "gpus,gpus_per_node,runtime_s|2,2,1000|4,2,540", "4" + one + " 2" + one, "", onFour},

@@ -2,7 +2,6 @@ package runtable
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -18,63 +17,47 @@ import (
 type gpusOnNodes struct {
 	count, nodes int
 	node         NodeSize
-	// isUnclear is true if the count may be either that of each node or that of all.
-	isUnclear bool
 }
 
 // gpuCountColumn is a column of GPUs beside the nodes.
 type gpuCountColumn struct {
 	at       int
 	nodeSize func(infrastructure, machineType string) NodeSize
-	// readings has the keys of [plan.jobWithoutSeries]. It is nil if the column's name says that it counts those of each node.
-	readings map[string]cellReading
-	// isIgnored is true if the user has excluded the column, which an earlier import may have read.
-	isIgnored bool
+	totals   gpuTotals
 }
 
-// gpusOnNodes is false unless both the row and its machine type have a known number of GPUs.
-func (p *plan) gpusOnNodes(record []string) (_ gpusOnNodes, isKnown bool) {
+// gpusOnNodes is false unless both the row and its machine type have a known number of GPUs. Its error wraps [ErrAmbiguous].
+func (p *plan) gpusOnNodes(record []string) (_ gpusOnNodes, isKnown bool, _ error) {
 	if c := p.gpus; c != nil && c.mayCountParts && p.counted == nil {
-		count := p.countedGPUs(record).count
-		if reading, _ := p.readingOf(record); reading.isUnclear || count > 0 {
-			return p.gpusInReading(record, count, reading, c.nodeSize)
+		if count := p.countedGPUs(record).count; count > 0 {
+			return p.gpusInCount(record, count, c.totals, c.nodeSize)
 		}
 	}
-	if c := p.gpuCounts; c != nil && !c.isIgnored {
-		return p.gpusInColumn(record)
+	if c := p.gpuCounts; c != nil {
+		count, _ := p.count(value(record, c.at)) // a row without a count stays on its nodes
+		return p.gpusInCount(record, count, c.totals, c.nodeSize)
 	}
-	return gpusOnNodes{}, false
+	return gpusOnNodes{}, false, nil
 }
 
 // gpusOfRow also covers a table whose size counts GPUs. r has the row's workload and its whole node.
-func (p *plan) gpusOfRow(record []string, r model.Run) (_ gpusOnNodes, isKnown bool) {
-	if p.counted != nil {
-		return p.gpusWithDivisor(record, r)
+func (p *plan) gpusOfRow(record []string, r model.Run) (g gpusOnNodes, isKnown bool, _ error) {
+	if p.counted == nil {
+		return p.gpusOnNodes(record)
 	}
-	return p.gpusOnNodes(record)
+	g, isKnown = p.gpusWithDivisor(record, r)
+	return g, isKnown, nil
 }
 
-// gpusInColumn leaves a row on its nodes if its cell has no count, or if it has several nodes and the count may be either.
-func (p *plan) gpusInColumn(record []string) (_ gpusOnNodes, isKnown bool) {
-	c := p.gpuCounts
-	count, _ := p.count(value(record, c.at))
-	reading := c.readings[p.jobWithoutSeries(record)]
-	g, isKnown := p.gpusInReading(record, count, reading, c.nodeSize)
-	g.isUnclear = isKnown && reading.isUnclear && g.nodes > 1
-	return g, isKnown && !g.isUnclear
-}
-
-// gpusInReading takes the zero reading for a job that begins after the sampled rows.
-func (p *plan) gpusInReading(record []string, count int, reading cellReading, nodeSize func(string, string) NodeSize) (g gpusOnNodes, isKnown bool) {
+func (p *plan) gpusInCount(record []string, count int, totals gpuTotals, nodeSize func(string, string) NodeSize) (g gpusOnNodes, isKnown bool, err error) {
 	machineType := p.get(record, "machine_type")
-	g.count, g.node = count, nodeSize(p.infrastructureOf(record), machineType)
+	g.node = nodeSize(p.infrastructureOf(record), machineType)
 	g.nodes, _ = p.count(plainName(p.get(record, "nodes"))) // the row reports an invalid one
-	if isTotal := reading.areTotals || g.count > int(g.node.GPUs); !isTotal {
-		g.count *= g.nodes
+	if isWholeGPUNode := g.node.GPUs > 0 && !catalog.IsPart(machineType); !isWholeGPUNode || g.nodes == 0 {
+		return g, false, nil
 	}
-	hasValidCounts := g.nodes > 0 && g.count > 0 && g.count <= model.MaxScaleOut
-	isWholeGPUNode := g.node.GPUs > 0 && !catalog.IsPart(machineType)
-	return g, hasValidCounts && isWholeGPUNode
+	g.count, err = totals.of(gpuCount{count, g.nodes, int(g.node.GPUs)})
+	return g, g.count > 0 && g.count <= model.MaxScaleOut, err
 }
 
 // gpusWithDivisor is [plan.gpusOnNodes] for a row that counts GPUs, with their stated number on each node.
@@ -118,7 +101,7 @@ func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 		return
 	}
 	at := slices.IndexFunc(p.names, func(name string) bool {
-		return countsGPUs(name) && (slices.Contains(p.ignored, name) || t.isDismissed(name))
+		return countsGPUs(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
 	})
 	sizeCountsNodes := p.dump == nil && t.opts.Reading.countsNodes()
 	hasNewColumn := at != absent && p.gpuCounts == nil
@@ -126,56 +109,41 @@ func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 	if !hasNewColumn || !sizeCountsNodes || lacksNodeSizes || p.isOnStandIns() {
 		return
 	}
-	name, byJob, readsAllRows := p.names[at], map[string][]cellRow{}, true
+	var counts []gpuCount
+	name, readsAllRows := p.names[at], true
 	for _, record := range s.runRecords(p) {
 		machineType := p.get(record, "machine_type")
 		nodeGPUs := int(t.opts.NodeSize(p.infrastructureOf(record), machineType).GPUs)
 		count, _ := p.count(value(record, at))
 		nodes, _ := p.count(plainName(p.get(record, "nodes")))
 		isCounted := count > 0 && nodeGPUs > 0 && !catalog.IsPart(machineType)
-		if job := p.jobWithoutSeries(record); isCounted {
-			byJob[job] = append(byJob[job], cellRow{lower(machineType), count, nodes, nodeGPUs})
+		if isCounted {
+			counts = append(counts, gpuCount{count, nodes, nodeGPUs})
 		}
 		hasNoGPUs := count == 0 && nodeGPUs == 0
 		readsAllRows = readsAllRows && (isCounted || hasNoGPUs)
 	}
-	if len(byJob) == 0 {
+	if len(counts) == 0 {
 		return
 	}
-	p.gpuCounts = &gpuCountColumn{at: at, nodeSize: t.opts.NodeSize, isIgnored: t.isDismissed(name)}
-	if heading.PerNodeOf(name) != heading.GPUs {
-		p.gpuCounts.readings = map[string]cellReading{}
-		for job, rows := range byJob {
-			p.gpuCounts.readings[job] = readCells(rows)
-		}
-	}
-	if readsAllRows && !p.gpuCounts.isIgnored {
+	p.gpuCounts = &gpuCountColumn{at, t.opts.NodeSize, newGPUTotals(name, t.gpuCountsIn(name), counts)}
+	if readsAllRows {
 		p.ignored = slices.DeleteFunc(slices.Clone(p.ignored), func(other string) bool { return other == name })
 	}
 	t.adopt(p, in)
 }
 
-// doubtUnclearGPUs doubts a valid row that is stored on whole nodes only because its count of GPUs has two readings.
-func (t *Table) doubtUnclearGPUs(p *plan, record []string, r *model.Run) {
-	if p.gpuCounts == nil || p.gpuCounts.isIgnored || r.Allocation.IsKnown() {
-		return
+// gpuCountsIn returns what the name of a column, or else the user, says of its counts.
+func (t *Table) gpuCountsIn(column string) GPUCounts {
+	if heading.PerNodeOf(column) == heading.GPUs {
+		return OnEachNode
 	}
-	if g, _ := p.gpusInColumn(record); !g.isUnclear {
-		return
-	}
-	name := p.names[p.gpuCounts.at]
-	r.Doubts = r.Doubts.With(model.DoubtOf(model.DoubtGPUsPerNode, name))
-	totals := "--size " + shellQuoted(name+"=gpus")
-	if nodes, inFile := p.nameOf("nodes"); inFile {
-		totals += " if it has the totals, or --size " + shellQuoted(nodes+"*"+name+"=gpus") + " if not"
-	}
-	t.notes = appendNew(t.notes, []string{fmt.Sprintf("%q may count the GPUs of each node or of all nodes, so such runs are stored on whole nodes and held; "+
-		"import the table again with --replace and %s", model.Clip(name), totals)})
+	return t.opts.GPUCounts
 }
 
 // noteGPUParts says how a valid row on some of a node's GPUs is counted.
 func (t *Table) noteGPUParts(p *plan, record []string) {
-	if g, isKnown := p.gpusOnNodes(record); isKnown && !g.fillsNodes() {
+	if g, isKnown, _ := p.gpusOnNodes(record); isKnown && !g.fillsNodes() {
 		t.notes = appendNew(t.notes, []string{"a job that ran on some of a node's GPUs is sized in GPUs, and not in nodes"})
 	}
 }

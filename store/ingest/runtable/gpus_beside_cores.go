@@ -1,7 +1,6 @@
 package runtable
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -14,9 +13,8 @@ import (
 
 // gpusBesideCores is a column of GPUs in a table whose size counts cores.
 type gpusBesideCores struct {
-	at int
-	// arePerNode is true if the column's name says so. Otherwise it has totals, like that of the cores.
-	arePerNode bool
+	at     int
+	totals gpuTotals
 }
 
 func (p *plan) readsGPUsBesideCores() bool { return p.counted != nil && p.counted.gpus != nil }
@@ -32,7 +30,7 @@ func (t *Table) useGPUsBesideCores(p *plan, s *sample, in *partitioned) {
 	if !sizeCountsCores || !hasNewColumn {
 		return
 	}
-	c.gpus = &gpusBesideCores{at: at, arePerNode: heading.PerNodeOf(p.names[at]) == heading.GPUs}
+	c.gpus = &gpusBesideCores{at, newGPUTotals(p.names[at], t.gpuCountsIn(p.names[at]), nil)}
 	isUnread := func(record []string) bool {
 		r := model.Run{Workload: model.Workload{Infrastructure: p.infrastructureOf(record)}}
 		r.Configuration.MachineType = plainName(p.get(record, "machine_type"))
@@ -55,23 +53,14 @@ func (p *plan) gpusBesideCores(record []string, node NodeSize) (count int, isKno
 	return count, err == nil || cell == "0"
 }
 
-// addGPUs completes the allocation of a row's cores. A count that fits on one node, beside cores that need several,
-// is that of each node if they cannot share it evenly. Otherwise it has two meanings, and the row is refused.
+// addGPUs completes the allocation of a row's cores.
 func (p *plan) addGPUs(record []string, node NodeSize, a *model.Allocation) error {
 	gpus, isKnown := p.gpusBesideCores(record, node)
 	if !isKnown || a.ListsGPUs {
 		return nil
 	}
-	column := p.counted.gpus
 	nodes := max(a.Nodes, int(math.Ceil(float64(a.CPUs)/node.Cores)))
-	switch fitsOneNode := gpus <= int(node.GPUs); {
-	case column.arePerNode, fitsOneNode && gpus%nodes != 0:
-		gpus *= nodes
-	case fitsOneNode && nodes > 1 && gpus > 0:
-		name := p.names[column.at]
-		return fmt.Errorf("are %d, so %q may count the GPUs of each node or of all; add --size %s if it has the totals, or else rename it to gpus_per_node",
-			nodes, model.Clip(name), shellQuoted(name+"=gpus"))
-	}
+	gpus, err := p.counted.gpus.totals.of(gpuCount{gpus, nodes, int(node.GPUs)})
 	a.GPUs, a.ListsGPUs, a.Part = gpus, true, ""
-	return nil
+	return err
 }

@@ -197,7 +197,7 @@ func (p *plan) notes(spelling map[string]string) []string {
 		notes = append(notes, p.rate.note(job))
 	}
 	if p.counted != nil && !p.counted.mappedToNodes {
-		notes = append(notes, p.counted.notes()...)
+		notes = append(notes, p.counted.note())
 	}
 	return notes
 }

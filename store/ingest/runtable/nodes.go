@@ -44,8 +44,6 @@ type countColumn struct {
 	gpus *gpusBesideCores
 	// hasParts is set once a row has not filled its nodes.
 	hasParts bool
-	// halfNodes has the jobs whose counts may be physical cores, with the count that then fills a node.
-	halfNodes map[string]float64
 }
 
 // planNodes finds the count from which nodes are computed, if the table has no nodes or the

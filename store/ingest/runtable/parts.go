@@ -23,7 +23,11 @@ func (p *plan) readSize(record []string, r *model.Run) (err error) {
 		return err
 	}
 	c := p.counted
-	if g, isKnown := p.gpusOfRow(record, *r); isKnown {
+	g, isKnown, err := p.gpusOfRow(record, *r)
+	if err != nil {
+		return err
+	}
+	if isKnown {
 		if *r = g.onRun(*r); c != nil && !g.fillsNodes() {
 			c.hasParts = true
 		}
@@ -31,7 +35,9 @@ func (p *plan) readSize(record []string, r *model.Run) (err error) {
 	}
 	count, countErr := p.count(plainName(p.get(record, "nodes")))
 	if c == nil || countErr != nil || !c.countsPartsOf(*r) {
-		r.Configuration.ScaleOut, err = p.nodes(record, *r)
+		if r.Configuration.ScaleOut, err = p.nodes(record, *r); err == nil {
+			*r = p.withCores(record, *r)
+		}
 		return err
 	}
 	node := c.sizeOf(*r)
@@ -54,16 +60,18 @@ func (p *plan) readSize(record []string, r *model.Run) (err error) {
 	if c.countsHardware() { // the nodes that they fill depend on the machine type, which the user may correct
 		r.Allocation.Nodes, r.Allocation.Part = 0, ""
 	}
-	r.Allocation.MayBeCores = c.halfNodes[r.Workload.Job] > 0
 	return p.addGPUs(record, node, &r.Allocation)
 }
 
 // countsPartsOf reports whether a run's machine type is a node of known size, of which the column counts parts.
 func (c *countColumn) countsPartsOf(r model.Run) bool {
+	return isWholeNode(r) && !c.mappedToNodes && c.sizeOf(r).Cores >= 1
+}
+
+func isWholeNode(r model.Run) bool {
 	name := r.Configuration.MachineType
 	_, isExecutor := model.ParseExecutorShape(name)
-	isNode := !isExecutor && !catalog.IsPart(name) && !catalog.IsStandIn(r.Workload.Infrastructure, name)
-	return isNode && !c.mappedToNodes && c.sizeOf(r).Cores >= 1
+	return !isExecutor && !catalog.IsPart(name) && !catalog.IsStandIn(r.Workload.Infrastructure, name)
 }
 
 // countsHardware reports whether the column has a run's CPUs or GPUs, and nothing says how they lay on its nodes.
@@ -72,15 +80,14 @@ func (c *countColumn) countsHardware() bool {
 	return (c.unit == heading.Cores || c.unit == heading.GPUs) && !statesLayout
 }
 
-// findAmbiguousCounts finds the jobs whose counts may be either physical cores or vCPUs, because all of them
+// checkPhysicalCores refuses a table in which a job's counts may be physical cores as well as vCPUs, because all of them
 // are multiples of half a node and some are no whole nodes.
-func (p *plan) findAmbiguousCounts(s *sample) {
+func (p *plan) checkPhysicalCores(s *sample) error {
 	c := p.counted
 	if c == nil || c.mappedToNodes || c.besideNodes {
-		return
+		return nil
 	}
-	c.halfNodes = map[string]float64{}
-	isSettled := map[string]bool{}
+	halfNodes, isSettled := map[string]float64{}, map[string]bool{}
 	for _, row := range s.rows {
 		r := model.Run{Workload: model.Workload{Infrastructure: p.infrastructureOf(row.record), Job: p.jobOf(row.record)}}
 		r.Configuration.MachineType = plainName(p.get(row.record, "machine_type"))
@@ -95,10 +102,16 @@ func (p *plan) findAmbiguousCounts(s *sample) {
 		case gpus > 0 || !c.mayCountPhysicalCores(node) || math.Mod(total, half) != 0:
 			isSettled[r.Workload.Job] = true
 		case math.Mod(total, perNode) != 0:
-			c.halfNodes[r.Workload.Job] = half
+			halfNodes[r.Workload.Job] = half
 		}
 	}
-	maps.DeleteFunc(c.halfNodes, func(job string, _ float64) bool { return isSettled[job] })
+	for _, job := range slices.Sorted(maps.Keys(halfNodes)) {
+		if half := halfNodes[job]; !isSettled[job] {
+			return fmt.Errorf("%w: in the job %q, %q fills half nodes; add --per-node %g if it counts physical cores, or --per-node %g if it counts vCPUs",
+				ErrAmbiguous, model.Clip(job), c.name, half, allocation.ThreadsPerCore*half)
+		}
+	}
+	return nil
 }
 
 // storedJob returns the job under which the runs of a row's job are stored.
@@ -117,29 +130,6 @@ func (p *plan) jobOf(record []string) string {
 func (c *countColumn) mayCountPhysicalCores(node NodeSize) bool {
 	isStated := c.perNode > 0 || c.perNodeAt != absent || strings.Contains(lower(c.name), "vcpu")
 	return node.Threads && c.unit != heading.GPUs && !isStated
-}
-
-// doubtedCount returns a doubt if a run's count may be either physical cores or vCPUs.
-func (p *plan) doubtedCount(r model.Run) model.Doubt {
-	if p.counted == nil || p.counted.halfNodes[r.Workload.Job] == 0 {
-		return model.Doubt{}
-	}
-	return model.DoubtOf(model.DoubtPhysicalCores, p.counted.name)
-}
-
-// HasAmbiguousCount reports whether a run is in doubt for want of [Options.PerNode].
-func HasAmbiguousCount(r model.Run) bool { return r.Doubts.Has(model.DoubtPhysicalCores) }
-
-// notes describes the conversion, and asks about the first job that may count physical cores.
-func (c *countColumn) notes() []string {
-	if len(c.halfNodes) == 0 {
-		return []string{c.note()}
-	}
-	job := slices.Min(slices.Collect(maps.Keys(c.halfNodes)))
-	half := c.halfNodes[job]
-	return []string{c.note(), fmt.Sprintf("in job %q, %q fills half nodes of vCPUs, so it may count physical cores on whole nodes; "+
-		"if it does, import the table again with --replace --per-node %g, and keep --per-node for later tables; if not, give --per-node %g instead",
-		model.Clip(job), c.name, half, allocation.ThreadsPerCore*half)}
 }
 
 // part returns one of perNode equal shares of a node. It has at least one CPU.

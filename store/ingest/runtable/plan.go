@@ -121,18 +121,20 @@ type plan struct {
 	gpus *gpuColumn
 	// gpuCounts is nil unless a column counts the GPUs beside the nodes.
 	gpuCounts *gpuCountColumn
+	// cores is nil unless a column counts the cores beside the nodes.
+	cores *coresColumn
 	// llamaBench is that of the [Options].
 	llamaBench llamaBench
 }
 
 // continueFrom keeps what the first rows decided for an earlier plan of the same table.
 func (p *plan) continueFrom(earlier *plan) {
-	p.states, p.gpuCounts = earlier.states, earlier.gpuCounts
+	p.states, p.gpuCounts, p.cores = earlier.states, earlier.gpuCounts, earlier.cores
 	if p.gpus != nil && earlier.gpus != nil {
-		p.gpus.cellReadings = earlier.gpus.cellReadings
+		p.gpus.omitsOne, p.gpus.totals = earlier.gpus.omitsOne, earlier.gpus.totals
 	}
 	if p.counted != nil && earlier.counted != nil {
-		p.counted.hasParts, p.counted.halfNodes, p.counted.gpus = earlier.counted.hasParts, earlier.counted.halfNodes, earlier.counted.gpus
+		p.counted.hasParts, p.counted.gpus = earlier.counted.hasParts, earlier.counted.gpus
 	}
 }
 

@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -63,7 +64,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		p.unifyCommands(s)
 		t.reviewTimeUnit(p, s)
 		if t.isIncomplete && len(t.opts.Reading.Series) == 0 {
-			t.guessSeries(p, s, in)
+			err = t.guessSeries(p, s, in)
 		} else {
 			p = t.reviewValues(p, s, in)
 		}
@@ -74,7 +75,10 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 		t.ignored = slices.DeleteFunc(slices.Clone(t.ignored), func(name string) bool { return p.raw[name] == c.threadsAt })
 	}
 	t.useGPUCounts(p, s, in)
-	p.findAmbiguousCounts(s)
+	t.useCoresBesideNodes(p, s, in)
+	if err := cmp.Or(err, p.checkPhysicalCores(s)); err != nil {
+		return nil, nil, err
+	}
 	t.reviewOutcomes(p, s)
 	t.others = findOtherRows(p, s)
 	t.restarts, t.partial = t.findRestarts(p, s), map[model.Timing]partialRuns{}

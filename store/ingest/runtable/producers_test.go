@@ -1,6 +1,7 @@
 package runtable_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -171,17 +172,17 @@ func sizesOf(runs []model.Run) string {
 	return strings.Join(sizes, " ")
 }
 
-func TestCountsThatMayBePhysicalCoresAreHeld(t *testing.T) {
+func TestCountsThatMayBePhysicalCoresAreRefused(t *testing.T) {
 	const withThreads, withoutThreads = "c5n.18xlarge", "m"
 	for _, c := range []struct {
 		name, column, counts, node string
 		perNode                    int
 		want                       string
-		held                       bool
+		isRefused                  bool
 	}{
-		{"cores", "cores", "36 72 144", withThreads, 0, "1xm 2xm 4xm", true},
-		{"ranks", "ranks", "36 72 144", withThreads, 0, "1xm 2xm 4xm", true},
-		{"only the first rows of a study", "cores", "36 72", withThreads, 0, "36xm-1cpu 72xm-1cpu", true},
+		{"cores", "cores", "36 72 144", withThreads, 0, "", true},
+		{"ranks", "ranks", "36 72 144", withThreads, 0, "", true},
+		{"only the first rows of a study", "cores", "36 72", withThreads, 0, "", true},
 		{"whole nodes either way", "cores", "72 144", withThreads, 0, "1xm 2xm", false},
 		{"a quarter of a node", "cores", "18 36", withThreads, 0, "18xm-1cpu 36xm-1cpu", false},
 		{"vCPUs by name", "vcpus", "36 72", withThreads, 0, "36xm-1cpu 72xm-1cpu", false},
@@ -196,13 +197,19 @@ func TestCountsThatMayBePhysicalCoresAreHeld(t *testing.T) {
 		o.Defaults["machine_type"] = c.node
 		table := runtable.New(strings.NewReader(c.column+",runtime_s\n"+strings.ReplaceAll(c.counts, " ", ",60\n")+",60\n"), o)
 		report, err := ingest.Collect(t.Context(), table)
+		if c.isRefused {
+			if !errors.Is(err, runtable.ErrAmbiguous) || !strings.Contains(err.Error(), "--per-node 36") {
+				t.Errorf("%s: got the error %v", c.name, err)
+			}
+			continue
+		}
 		if err != nil || report.Err() != nil {
 			t.Fatal(c.name, err, report)
 		}
 		deriveSizes(t, report.Runs, o)
 		asks := strings.Contains(strings.Join(table.Notes(), "\n"), "--per-node 36")
 		got, doubt := strings.ReplaceAll(sizesOf(report.Runs), c.node, "m"), report.Runs[0].Doubts.Key()
-		if got != c.want || (doubt != "") != c.held || asks != c.held {
+		if got != c.want || doubt != "" || asks {
 			t.Errorf("%s: %s, want %s; doubt %q; notes %q", c.name, got, c.want, doubt, table.Notes())
 		}
 	}

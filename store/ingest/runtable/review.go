@@ -31,7 +31,8 @@ func (t *Table) reviewValues(p *plan, s *sample, in *partitioned) *plan {
 	if size, found := p.hiddenSize(rows, header, unused); found {
 		return t.resize(p, s, in, rows, size)
 	}
-	if t.useGPUCounts(p, s, in); p.gpuCounts != nil || p.readsGPUsBesideCores() {
+	t.useGPUCounts(p, s, in)
+	if t.useCoresBesideNodes(p, s, in); p.gpuCounts != nil || p.cores != nil || p.readsGPUsBesideCores() {
 		rows = p.completedRows(s, setup...)
 		unused = slices.DeleteFunc(unused, func(c guess.Column) bool { return !slices.Contains(p.ignored, lower(c.Name)) })
 	}

@@ -1,6 +1,7 @@
 package runtable
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -80,6 +81,9 @@ func (p *plan) positions() []int {
 	if p.gpuCounts != nil {
 		used = append(used, p.gpuCounts.at)
 	}
+	if p.cores != nil {
+		used = append(used, p.cores.at)
+	}
 	if p.readsGPUsBesideCores() {
 		used = append(used, p.counted.gpus.at)
 	}
@@ -135,6 +139,9 @@ func (p *plan) run(record []string) (model.Run, error) {
 	} else {
 		err = p.readSize(record, &r)
 	}
+	if errors.Is(err, ErrAmbiguous) {
+		return r, err
+	}
 	if err != nil {
 		return r, field("nodes", err)
 	}
@@ -156,7 +163,6 @@ func (p *plan) run(record []string) (model.Run, error) {
 	if units.IsNull(get("runtime_s")) && r.RuntimeSeconds == 0 && r.Outcome != model.Failed {
 		return r, &model.FieldError{Field: "runtime_s", Problem: "is missing: only a failed run may omit it"}
 	}
-	r.Doubts = r.Doubts.With(p.doubtedCount(r))
 	if p.perUnit() {
 		r = p.rate.runPerUnit(r)
 	}

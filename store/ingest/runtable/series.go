@@ -70,7 +70,7 @@ func (p *plan) completedRows(s *sample, setupColumns ...string) (rows completedR
 	for _, record := range s.runRecords(p) {
 		outcome, _ := p.outcome(record) // an invalid row is reported when it is read
 		size, _ := p.count(plainName(p.get(record, "nodes")))
-		if g, isKnown := p.gpusOnNodes(record); isKnown {
+		if g, isKnown, _ := p.gpusOnNodes(record); isKnown {
 			size = g.count
 		}
 		start, _ := p.start(plainName(p.get(record, "start")))
@@ -107,11 +107,11 @@ func (p *plan) namesWorkload(at int) bool {
 }
 
 // guessSeries splits the jobs of a table for which the user has stated no series.
-func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) {
+func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) error {
 	header := in.header()
 	rows := p.completedRows(s, append([]string{"machine_type"}, workloadColumns...)...)
 	if rows.isHistory {
-		return
+		return nil
 	}
 	var series []string
 	var candidates []guess.Column
@@ -143,6 +143,33 @@ func (t *Table) guessSeries(p *plan, s *sample, in *partitioned) {
 	t.adopt(p, in)
 	t.unitOfWork = 0 // the jobs may be stored with another under their new names
 	t.applyUnitOfWork(p, s)
+	return t.checkSplit(p, rows)
+}
+
+// checkSplit refuses a guess of series that would give the rows of a stored job other names, since scripts use its name.
+func (t *Table) checkSplit(p *plan, rows completedRows) error {
+	if t.opts.HasJob == nil || len(p.series) == 0 {
+		return nil
+	}
+	fewer, guessed := *p, t.opts.Reading.Series
+	isStored := func(named *plan, record []string) bool { return t.opts.HasJob(p.storedJob(named.jobOf(record))) }
+	for dropped := range len(guessed) + 1 {
+		kept := []string{NoSeries}
+		if fewer.series = nil; dropped < len(guessed) && len(guessed) > 1 {
+			kept, fewer.series = slices.Delete(slices.Clone(guessed), dropped, dropped+1), slices.Delete(slices.Clone(p.series), dropped, dropped+1)
+		}
+		at := slices.IndexFunc(rows.records, func(record []string) bool { return isStored(&fewer, record) && !isStored(p, record) })
+		if at < 0 {
+			continue
+		}
+		product := ""
+		if r := t.opts.Reading; r.unit() == heading.Ranks && heading.CountOf(guessed[0]) == heading.Threads {
+			product = fmt.Sprintf(", --size %s --replace if they are one study of cores", shellQuoted(r.Size+"*"+guessed[0]+"=cores"))
+		}
+		return fmt.Errorf("%w: its rows differ by %s, which would split the stored job %q; add %s --replace to split it%s, or %s to keep it",
+			ErrAmbiguous, quotedNames(guessed), model.Clip(p.storedJob(fewer.jobOf(rows.records[at]))), seriesFlag(guessed), product, seriesFlag(kept))
+	}
+	return nil
 }
 
 // jobsInWhichVaries returns the jobs whose rows have several values in a column.

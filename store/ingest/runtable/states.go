@@ -99,7 +99,9 @@ func (p *plan) isResultOutOfMemory(record []string) bool {
 // doubtedSuccess returns a doubt if a column calls a successful row failed or stopped.
 func (p *plan) doubtedSuccess(record []string, outcome model.Outcome) model.Doubt {
 	for _, c := range p.states {
-		if stated, err := c.outcome(record); outcome == model.OK && err == nil && stated != model.OK {
+		stated, err := c.outcome(record)
+		_, wasInterrupted := units.ParseInterruption(value(record, c.at))
+		if outcome == model.OK && (wasInterrupted || err == nil && stated != model.OK) {
 			return model.DoubtOf(model.DoubtUnsuccessful, c.name)
 		}
 	}

@@ -27,6 +27,9 @@ func TestARepeatCompletesAnInterruptedImport(t *testing.T) {
 	}}
 	load := func(getenv func(string) string, job, table string) bool {
 		args := strings.Fields("import csv - --infrastructure aws-ec2 --framework mpi --algorithm gromacs --machine-type p4d.24xlarge --job " + job)
+		if strings.HasPrefix(job, "correction") {
+			args = append(args, "--replace")
+		}
 		return run(t.Context(), args, strings.NewReader(table), io.Discard, io.Discard, getenv) == cmdutil.ExitOK
 	}
 	state := func(job string) (lines []string) {

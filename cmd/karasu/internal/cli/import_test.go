@@ -58,7 +58,7 @@ func TestInterruptedImport(t *testing.T) {
 	_, handler := karasuv1connect.NewKarasuServiceHandler(&importing{at: cancel})
 	getenv := serve(t, handler)
 	var stderr bytes.Buffer
-	if code := run(ctx, []string{"import", "csv", runTable(t, client.ImportBatch+1)}, nil, io.Discard, &stderr, getenv); code != cmdutil.ExitFailed || stderr.String() != "karasu: interrupted; 2,000 of 2,001 runs were stored\n" {
+	if code := run(ctx, []string{"import", "csv", runTable(t, client.ImportBatch+1)}, nil, io.Discard, &stderr, getenv); code != cmdutil.ExitFailed || stderr.String() != "karasu: interrupted; 1,000 of 2,001 runs were stored\n" {
 		t.Errorf("in the middle: code %d, %q", code, stderr.String())
 	}
 	stderr.Reset()
@@ -106,7 +106,7 @@ func TestDaemonEndsInImport(t *testing.T) {
 		left int // requests, with those for the status or the stored runs and jobs
 		args []string
 	}{
-		"at least 2,000 of 2,001 runs were stored; import the file again to complete it": {4, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
+		"at least 1,000 of 2,001 runs were stored; import the file again to complete it": {3, []string{"import", "csv", runTable(t, client.ImportBatch+1)}},
 		"at least 100 applications were stored; it is safe to repeat the import":         {3, []string{"import", "spark", logs}},
 	} {
 		_, handler := karasuv1connect.NewKarasuServiceHandler(&importing{at: func() {}})

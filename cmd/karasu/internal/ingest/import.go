@@ -42,10 +42,12 @@ type importTable struct {
 	Ignore         []string `help:"Do not use these columns, or check them for unequal work." placeholder:"COLUMN"`
 	Work           float64  `help:"Work of one run, if the table gives a rate: 10 with ns/day is 10 ns. Default: one unit, stored as a job such as NAME-per-ns." placeholder:"AMOUNT"`
 	PerNode        int      `help:"Cores, ranks or GPUs per node, if the table counts those. Default: from the table or the catalog." placeholder:"N"`
+	GPUCounts      string   `name:"gpu-counts" help:"Whether counts of GPUs beside nodes or cores are those of each node or of all: ${enum}." enum:"auto,each,total" default:"auto" placeholder:"KIND"`
 	Preset         string   `help:"Read a known public table: scout, c3o, bell, tensorflow or none. Default: detected from the header." placeholder:"NAME" xor:"mapping"`
 	Mapping        string   `help:"Read the meaning of the columns from a TOML file." placeholder:"FILE" type:"path" xor:"mapping"`
 	SkipBad        bool     `help:"Import the valid rows of a partly invalid file."`
-	Replace        bool     `help:"Replace stored runs that have the job and start time of a row, but another result or size. Older figures for the sizes of a benchmark stop counting."`
+	Replace        bool     `help:"Replace stored runs that have the job and start time of a row, but another result or size. Older figures for the sizes of a benchmark stop counting." xor:"correction"`
+	KeepBoth       bool     `help:"Take new rows for further runs, and not for corrections of stored ones." xor:"correction"`
 	DryRun         bool     `help:"Validate without storing. Needs no daemon."`
 	Infrastructure string   `help:"Default value if the file lacks this column, such as aws-ec2." placeholder:"SLUG"`
 	Framework      string   `help:"Default value if the file lacks this column." placeholder:"SLUG"`

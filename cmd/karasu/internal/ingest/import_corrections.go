@@ -12,76 +12,45 @@ import (
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
 // Tables and logs follow one rule: an import that disagrees with a stored run either replaces it
 // and shows the old values, or keeps it and says how to replace it. This file reports both.
 
-const (
-	// maxShownCorrections bounds the lines per resolution. The JSON form lists all.
-	maxShownCorrections = 10
-	// maxShownRows bounds the rows that are shown beside one stored run.
-	maxShownRows = 3
-)
+// maxShownCorrections bounds the lines per resolution. The JSON form lists all.
+const maxShownCorrections = 10
 
-// resolution is what became of a stored run that an import disagrees with.
-type resolution string
-
-const (
-	// replaced is a run whose stored values are gone.
-	replaced resolution = "replaced"
-	// keptBoth is a run that no longer counts beside its row, and that --replace would delete.
-	keptBoth resolution = "kept_both"
-	// keptAsRepeat is a run that now has the row beside it, and that no row identifies.
-	keptAsRepeat resolution = "kept_as_repeat"
-	// keptResized is like that for a row on another size.
-	keptResized resolution = "kept_resized"
-	// keptOtherSize is a run with a row on another size, which may be another run. Both count.
-	keptOtherSize resolution = "kept_other_size"
-	// keptStored is an application whose row was not stored, and that --replace would replace.
-	keptStored resolution = "kept_stored"
-	// keptAttempt is a run of a dump that its row contradicts, and that --replace would correct.
-	keptAttempt resolution = "kept_attempt"
-	// keptLog is an application that stays as its stored log describes it.
-	keptLog resolution = "kept_log"
-	// keptOutcome is a row that an earlier import read with another outcome, and that was not stored again.
-	keptOutcome resolution = "kept_outcome"
-	// keptDuplicate is the second run that earlier imports made of one row.
-	keptDuplicate resolution = "kept_duplicate"
-	// keptMapping is a row that an earlier import read with other columns or another time zone, and that was not stored again.
-	keptMapping resolution = "kept_mapping"
-)
+// keptAttempt is a run of a dump that its row contradicts, and that --replace would correct.
+const keptAttempt pairing.Resolution = "kept_attempt"
 
 const rowsCountInstead = "the rows count instead, and karasu runs list still shows the earlier runs"
 
-// columnChoice is the advice for a column that was read in two ways.
-const columnChoice = ` and either {choice}`
-
 // resolutionTexts explain each resolution, in the order of printing. The heading takes a count.
 var resolutionTexts = []struct {
-	resolution      resolution
+	resolution      pairing.Resolution
 	heading, advice string
 }{
-	{replaced, "replaced %s:", ""},
+	{pairing.Replaced, "replaced %s:", ""},
 	{
-		keptBoth, "the table disagrees with %s of the same job and size:",
+		pairing.Retired, "the table disagrees with %s of the same job and size:",
 		rowsCountInstead,
 	},
 	{
-		keptAsRepeat, "the table has other results for %s of the same job and size:",
+		pairing.Repeated, "the table has other results for %s of the same job and size:",
 		"the rows count as repeats; if one is a correction, remove the old run with karasu runs delete --id ID",
 	},
 	{
-		keptResized, "the table has another size for %s:",
+		pairing.Resized, "the table has another size for %s:",
 		rowsCountInstead,
 	},
 	{
-		keptOtherSize, "the table has the job, start and runtime of %s, but another size:",
+		pairing.OtherSize, "the table has the job, start and runtime of %s, but another size:",
 		"both count as runs, since they may be different ones; if a row is a correction, remove the old run with karasu runs delete --id ID",
 	},
 	{
-		keptStored, "the table disagrees with %s of the same application:",
+		pairing.OtherApplication, "the table disagrees with %s of the same application:",
 		"those rows were not stored; if they are corrections, import the table again with --replace",
 	},
 	{
@@ -89,37 +58,47 @@ var resolutionTexts = []struct {
 		"the stored values were kept; if the rows are corrections, import the dump again with --replace",
 	},
 	{
-		keptLog, "the import disagrees with %s from a log of the same application:",
+		pairing.Logged, "the import disagrees with %s from a log of the same application:",
 		"the stored log was kept; to discard it, run karasu runs delete --id ID and import again",
 	},
 	{
-		keptOutcome, "an earlier import of the same rows read another outcome for %s:",
-		"those rows were not stored again; to change the runs, import the table with --replace" + columnChoice,
+		pairing.OtherOutcome, "an earlier import of the same rows read another outcome for %s:",
+		"those rows were not stored again; to change the runs, import the table with --replace and either {choice}",
 	},
 	{
-		keptDuplicate, "earlier imports read some rows in two ways, and added %s with another outcome:",
-		"to remove the duplicates, import the table with --replace" + columnChoice,
+		pairing.OtherReading, "an earlier import read the same rows differently for %s:",
+		"those rows were not stored again; if they are other runs, add --keep-both; to change the runs, import the table with --replace",
 	},
-	{
-		keptMapping, "an earlier import read the same rows differently for %s:",
-		"those rows were not stored again; to change the runs, import the table with --replace",
-	},
+	{pairing.Edited, "the table no longer has %s, but a new row with the same size or runtime:", ""},
 }
 
 // correction is the JSON form of a disagreement between an import and a stored run.
 type correction struct {
-	RunID      string      `json:"run_id"`
-	Resolution resolution  `json:"resolution"`
-	Stored     runValues   `json:"stored"`
-	Imported   []runValues `json:"imported"`
+	RunID      string             `json:"run_id"`
+	Resolution pairing.Resolution `json:"resolution"`
+	Stored     runValues          `json:"stored"`
+	Imported   []runValues        `json:"imported"`
 	// Column is set if the versions differ only in whether that column was read as the outcome.
 	Column string `json:"column,omitempty"`
 	// DeletedUtilisation is set if only the replaced run had utilisation.
 	DeletedUtilisation bool `json:"deleted_utilisation,omitempty"`
 	// Outdated is set if the run is still stored beside the rows, but no longer counts.
 	Outdated bool `json:"outdated,omitempty"`
-	// needsChoice is true if --replace alone does not settle what Column means.
-	needsChoice bool
+}
+
+// addCorrection records what became of a stored run.
+func (r *importResult) addCorrection(run, row model.Run, how pairing.Resolution) {
+	c := correction{RunID: run.ID(), Resolution: how, Stored: valuesOf(run), Imported: []runValues{valuesOf(row)}}
+	switch how {
+	case pairing.Replaced:
+		r.Replaced, c.DeletedUtilisation = r.Replaced+1, run.Metrics != model.Metrics{} && row.Metrics == model.Metrics{} && !row.Allocation.FromDump
+	case pairing.Repeated, pairing.OtherSize:
+	case pairing.OtherOutcome:
+		r.Conflicts, c.Column = r.Conflicts+1, row.Doubts.Find(model.DoubtUnsuccessful).Subject
+	default:
+		r.Conflicts++
+	}
+	r.Corrections = append(r.Corrections, c)
 }
 
 // runValues are the values of a run that a correction can change.
@@ -166,9 +145,9 @@ func logCorrection(m *karasuv1.ImportedExecution) correction {
 		}
 	}
 	c := m.GetCorrection()
-	out := correction{RunID: m.GetRunId(), Resolution: keptLog, Stored: values(c.GetStored()), Imported: []runValues{values(c.GetImported())}}
+	out := correction{RunID: m.GetRunId(), Resolution: pairing.Logged, Stored: values(c.GetStored()), Imported: []runValues{values(c.GetImported())}}
 	if c.GetReplaced() {
-		out.Resolution = replaced
+		out.Resolution = pairing.Replaced
 	}
 	return out
 }
@@ -187,38 +166,30 @@ func noteCorrections(a *cmdutil.App, prefix string, all []correction) {
 		if more := len(some) - maxShownCorrections; more > 0 {
 			a.Note("  and %s", report.Counted(more, "more run"))
 		}
-		advice := strings.TrimSuffix(text.advice, columnChoice)
-		if open := slices.IndexFunc(some, func(c correction) bool { return c.needsChoice }); open >= 0 {
-			advice = withColumn(text.advice, some[open].Column)
-		}
-		if advice != "" {
-			a.Note("%s", advice)
+		if text.advice != "" {
+			a.Note("%s", withColumn(text.advice, some[0].Column))
 		}
 	}
 }
 
 // onlyRelabels reports whether a guessed run has given way to the same result, which the new reading shows anyway.
 func (c correction) onlyRelabels() bool {
-	isGuess := c.Resolution == replaced && model.ParseDoubts(c.Stored.Doubt).Has(model.DoubtGuessedReading)
+	isGuess := c.Resolution == pairing.Replaced && model.ParseDoubts(c.Stored.Doubt).Has(model.DoubtGuessedReading)
 	return isGuess && !c.DeletedUtilisation && c.Stored.RuntimeSeconds == c.Imported[0].RuntimeSeconds
 }
 
 func withColumn(advice, column string) string {
 	choice := "--map " + terminal.ShellWord(column+"=outcome") + " or --ignore " + terminal.ShellWord(column)
-	return report.Clean(strings.NewReplacer("{column}", model.Clip(column), "{choice}", choice).Replace(advice))
+	return report.Clean(strings.ReplaceAll(advice, "{choice}", choice))
 }
 
-// String names the stored run, and lists the values in which each imported version differs.
+// String names the stored run, and lists the values in which its row differs.
 func (c correction) String() string {
 	name := fmt.Sprintf("%s (%s on %s", report.Short(c.RunID), c.Stored.Job, c.Stored.Configuration)
 	if !c.Stored.Start.IsZero() {
 		name += ", " + c.Stored.Start.Format(time.RFC3339)
 	}
-	versions := make([]string, len(c.Imported))
-	for i, imported := range c.Imported {
-		versions[i] = strings.Join(differences(c.Stored, imported), ", ")
-	}
-	text := name + "): " + strings.Join(versions, "; or ")
+	text := name + "): " + strings.Join(differences(c.Stored, c.Imported[0]), ", ")
 	if c.DeletedUtilisation {
 		text += "; its utilisation was deleted too, so attach it again"
 	}

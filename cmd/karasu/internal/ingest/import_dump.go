@@ -13,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -67,12 +68,11 @@ func (r *importResult) addAnswer(a *cmdutil.App, answer *karasuv1.ImportRunsResp
 	for _, m := range answer.GetCorrections() {
 		stored, _ := wire.ToRun(m.GetStored()) // the daemon has validated both
 		row, _ := wire.ToRun(m.GetImported())
-		c := correction{RunID: m.GetStored().GetId(), Resolution: keptAttempt, Stored: valuesOf(stored), Imported: []runValues{valuesOf(row)}}
-		if m.GetReplaced() {
-			c.Resolution, r.Imported, r.Replaced = replaced, r.Imported+1, r.Replaced+1
-		} else {
-			r.Conflicts++
+		how := cmp.Or(pairing.Resolution(m.GetResolution()), keptAttempt)
+		if how == keptAttempt && m.GetReplaced() {
+			how, r.Imported = pairing.Replaced, r.Imported+1
 		}
-		r.Corrections = append(r.Corrections, c)
+		r.addCorrection(stored, row, how)
+		r.Corrections[len(r.Corrections)-1].RunID = m.GetStored().GetId() // a site's daemon has its own
 	}
 }

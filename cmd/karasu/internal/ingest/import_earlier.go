@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/readings"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
@@ -21,87 +21,72 @@ import (
 // earlierReadings are the stored runs that other readings made of a table's rows, by what becomes of them.
 type earlierReadings struct {
 	// superseded runs give way to their rows. standing ones stay, and so do conflicting ones until --replace.
-	superseded, standing, conflicting []conflict.Conflict
+	superseded, standing, conflicting []readings.Pair
 	// isConfirmed is true if some of them are no guess.
 	isConfirmed bool
 }
 
-// compare finds the stored runs that a table corrects, and those that are other readings of it.
-func (c importTable) compare(a *cmdutil.App, daemon cmdutil.Daemon, staged *sizedTable, table *comparedTable) (conflict.Comparison, earlierReadings, error) {
-	var earlier earlierReadings
-	var candidates []model.Run
-	if table.account.IsDump && table.account.ByNames() { // the daemon recognises its runs, and only a guess has other jobs
-		table.jobs = comparedJobs{}
-	}
-	withoutGuesses := func(yield func(model.Run, error) bool) {
-		for run, err := range table.jobs.storedRuns(a.Ctx, daemon) {
-			isGuessed := run.Doubts.Has(model.DoubtGuessedReading)
-			if table.rowJobs[run.Workload.Job] && (isGuessed || !table.account.ByNames()) {
-				candidates = append(candidates, run)
-			}
-			isLeftToDaemon := table.account.IsDump || run.Allocation.FromDump && !c.Replace
-			if isCompared := !isGuessed && !isLeftToDaemon; (isCompared || err != nil) && !yield(run, err) {
-				return
-			}
-		}
-	}
-	rowsWithoutDumps := func(yield func(model.Run, error) bool) {
-		for row, err := range staged.rows() {
-			if !row.Allocation.FromDump && !yield(row, err) {
-				return
-			}
-		}
-	}
-	compared, err := conflict.Find(rowsWithoutDumps, withoutGuesses, table.doubts, table.reread, table.zone)
+// findEarlierReadings returns the stored runs that are other readings of a table. The daemon pairs all other rows.
+func (c importTable) findEarlierReadings(a *cmdutil.App, daemon cmdutil.Daemon, staged *sizedTable, table *comparedTable) (earlier earlierReadings, _ error) {
+	candidates, err := c.runsOfRelatedJobs(a, daemon, table)
 	if err != nil {
-		return compared, earlier, err
+		return earlier, err
 	}
-	renamed, err := c.runsOfRelatedJobs(a, daemon, table)
-	candidates = append(candidates, renamed...)
-	if err != nil || len(candidates) == 0 {
-		return compared, earlier, err
+	own := comparedJobs{names: map[string]bool{}}
+	for job := range table.rowJobs {
+		if mayBeGuessed := !table.account.IsDump || !table.account.ByNames(); mayBeGuessed && c.hasJob(job) {
+			own.add(job)
+		}
+	}
+	for run, err := range own.storedRuns(a.Ctx, daemon) {
+		if err != nil {
+			return earlier, err
+		}
+		if table.rowJobs[run.Workload.Job] && (run.Doubts.Has(model.DoubtGuessedReading) || !table.account.ByNames()) {
+			candidates = append(candidates, run)
+		}
+	}
+	if len(candidates) == 0 {
+		return earlier, nil
 	}
 	var rows []model.Run
 	for row, err := range staged.rows() {
 		if err != nil {
-			return compared, earlier, err
+			return earlier, err
 		}
 		rows = append(rows, row)
 	}
-	pairs := conflict.PairReadings(rows, candidates, table.account)
+	pairs := readings.Find(rows, candidates, table.account)
 	if !c.Replace {
 		if err := table.keepNewNames(a, pairs); err != nil {
-			return compared, earlier, err
+			return earlier, err
 		}
 	}
-	// A stored run that equals its confirmed row is left to the usual comparison, which also updates its standing.
-	isSettled := map[string]bool{}
 	for _, pair := range pairs {
-		stored, row := pair.Stored[0], pair.Rows[0]
+		stored, row := pair.Stored[0], pair.Row
 		isSameAttempt := len(pair.Stored) == 1 && stored.Start.Equal(row.Start) && stored.Runtime().Round(time.Second) == row.Runtime().Round(time.Second)
-		if changesJob := isSameAttempt && stored.Workload.Job != row.Workload.Job; row.Allocation.FromDump && !changesJob {
-			continue
+		if changesJob := isSameAttempt && stored.Workload.Job != row.Workload.Job; !row.Allocation.FromDump || changesJob {
+			earlier.add(pair, c.Replace, table)
 		}
-		isSettled[stored.ID()] = earlier.add(pair, c.Replace, table)
 	}
-	compared.Conflicts = slices.DeleteFunc(compared.Conflicts, func(found conflict.Conflict) bool {
-		return slices.ContainsFunc(found.Stored, func(run model.Run) bool { return isSettled[run.ID()] })
-	})
+	if c.KeepBoth {
+		earlier.conflicting = nil
+	}
 	if c.Replace { // the user has measured the file's rows again
 		candidates = slices.DeleteFunc(candidates, func(run model.Run) bool {
 			return slices.ContainsFunc(run.Doubts, table.account.IsGuessAtFile) && !run.Workload.Topic().IsLabelled()
 		})
 	}
-	return compared, earlier, table.checkJobsAreFree(rows, candidates, pairs)
+	return earlier, table.checkJobsAreFree(rows, candidates, pairs)
 }
 
 // keepNewNames gives a row the job of its stored run if the user has renamed that job. Reading a table again is no reason to undo that.
-func (t *comparedTable) keepNewNames(a *cmdutil.App, pairs []conflict.Conflict) error {
+func (t *comparedTable) keepNewNames(a *cmdutil.App, pairs []readings.Pair) error {
 	var rows []*model.Run
 	var underFormerNames []model.Run
 	var names []string
-	for _, pair := range pairs {
-		if stored, row := pair.Stored[0], &pair.Rows[0]; stored.Workload.Job != row.Workload.Job && !row.Allocation.FromDump {
+	for i := range pairs {
+		if stored, row := pairs[i].Stored[0], &pairs[i].Row; stored.Workload.Job != row.Workload.Job && !row.Allocation.FromDump {
 			names = append(names, stored.Workload.Job)
 			stored.Workload.Job = row.Workload.Job
 			rows, underFormerNames = append(rows, row), append(underFormerNames, stored)
@@ -188,12 +173,12 @@ func (c importTable) runsOfRelatedJobs(a *cmdutil.App, daemon cmdutil.Daemon, ta
 	return runs, nil
 }
 
-// add decides between a stored run and its row. It returns false if they do not differ in their reading.
-func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *comparedTable) bool {
-	stored, row := pair.Stored[0], pair.Rows[0]
+// add decides between a stored run and its row. A pair that does not differ in its reading is left to the daemon.
+func (e *earlierReadings) add(pair readings.Pair, replace bool, table *comparedTable) {
+	stored, row := pair.Stored[0], pair.Row
 	wasGuessed, isGuessed := stored.Doubts.Has(model.DoubtGuessedReading), row.Doubts.Has(model.DoubtGuessedReading)
 	wasLabelled, isLabelled := stored.Workload.Topic().IsLabelled(), row.Workload.Topic().IsLabelled()
-	isSame := len(pair.Stored) == 1 && conflict.IsSameRun(stored, row)
+	isSame := len(pair.Stored) == 1 && readings.IsSameRun(stored, row)
 	e.isConfirmed = e.isConfirmed || !wasGuessed
 	hasSameResult := stored.Configuration.ScaleOut == row.Configuration.ScaleOut && stored.RuntimeSeconds == row.RuntimeSeconds
 	hasAdoptedLabels := countLabels(stored) > countLabels(row)
@@ -205,7 +190,6 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	addsAllocation := repeatsGuess && allocation.Adopt(stored, row).Allocation != stored.Allocation
 	switch {
 	case isSame && !wasGuessed && !isGuessed, addsGPUModel, addsAllocation:
-		return false
 	case dropsLabels, repeatsGuess:
 		e.standing = append(e.standing, pair) // the row adds nothing
 	case replace, wasGuessed && (confirmsGuess || !wasLabelled || !table.account.ByNames()):
@@ -213,7 +197,6 @@ func (e *earlierReadings) add(pair conflict.Conflict, replace bool, table *compa
 	default:
 		e.conflicting = append(e.conflicting, pair)
 	}
-	return true
 }
 
 // countsGPUsOnSameNode reports whether a row is a run that is stored on whole nodes, with its size in their GPUs.
@@ -221,7 +204,7 @@ func countsGPUsOnSameNode(stored, row model.Run) bool {
 	part, _ := catalog.ParsePart(row.Configuration.MachineType) // any other name gives the zero value
 	inGPUs := stored
 	inGPUs.Configuration = row.Configuration
-	return part.GPUs > 0 && strings.EqualFold(part.Node, stored.Configuration.MachineType) && conflict.IsSameRun(inGPUs, row)
+	return part.GPUs > 0 && strings.EqualFold(part.Node, stored.Configuration.MachineType) && readings.IsSameRun(inGPUs, row)
 }
 
 func countLabels(run model.Run) (n int) {
@@ -235,7 +218,7 @@ func countLabels(run model.Run) (n int) {
 
 // checkJobsAreFree keeps a table from joining a stored job by accident: many files are called results.csv, and
 // unlabelled runs would take the place of a job's labelled ones in its answers.
-func (t *comparedTable) checkJobsAreFree(rows, stored []model.Run, pairs []conflict.Conflict) error {
+func (t *comparedTable) checkJobsAreFree(rows, stored []model.Run, pairs []readings.Pair) error {
 	hasNewRows := len(pairs) < len(rows)
 	for _, run := range stored {
 		w := run.Workload

@@ -162,7 +162,7 @@ func (c importTable) confirmingCommand(format, file string, read runtable.Accoun
 	for _, flag := range []struct{ name, value, unset string }{
 		{"work", strconv.FormatFloat(c.Work, 'f', -1, 64), "0"}, {"per-node", fmt.Sprint(c.PerNode), "0"}, {"nodes", fmt.Sprint(c.Nodes), "0"},
 		{"preset", c.Preset, ""}, {"mapping", c.Mapping, ""}, {"outcome", c.Outcome, ""}, {"sheet", c.Sheet, ""}, {"catalog", c.Catalog, ""},
-		{"decimal", c.Decimal, "auto"}, {"date-order", c.DateOrder, "auto"}, {"timezone", c.Timezone, "UTC"},
+		{"gpu-counts", c.GPUCounts, "auto"}, {"decimal", c.Decimal, "auto"}, {"date-order", c.DateOrder, "auto"}, {"timezone", c.Timezone, "UTC"},
 		{"job", c.Job, ""}, {"dataset", c.Dataset, ""},
 		{"infrastructure", c.Infrastructure, ""}, {"framework", c.Framework, ""}, {"algorithm", c.Algorithm, ""}, {"machine-type", c.MachineType, ""},
 	} {

@@ -8,6 +8,7 @@ import (
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -20,7 +21,7 @@ func (r *importResult) noteRepeats(a *cmdutil.App, request *karasuv1.ReviewTable
 		return err
 	}
 	for i, c := range r.Corrections {
-		if c.Resolution == keptAsRepeat && outdated.ids[c.RunID] {
+		if c.Resolution == pairing.Repeated && outdated.ids[c.RunID] {
 			r.Corrections[i].Outdated = true
 		}
 	}

@@ -4,18 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"iter"
 	"maps"
+	"path/filepath"
 	"slices"
-	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -29,16 +29,14 @@ type comparedJobs struct {
 	all   bool
 }
 
-func (j *comparedJobs) add(row model.Run) {
-	// An application may be stored under another job than its row names.
-	j.all = j.all || row.Origin != "" || len(j.names) > maxListedJobs
-	if !j.all {
-		j.names[row.Workload.Job] = true
+func (j *comparedJobs) add(job string) {
+	if j.all = j.all || len(j.names) > maxListedJobs; !j.all {
+		j.names[job] = true
 	}
 }
 
 // storedRuns lists the runs of the jobs.
-func (j *comparedJobs) storedRuns(ctx context.Context, daemon cmdutil.Daemon) conflict.Runs {
+func (j *comparedJobs) storedRuns(ctx context.Context, daemon cmdutil.Daemon) iter.Seq2[model.Run, error] {
 	names := slices.Sorted(maps.Keys(j.names))
 	if j.all {
 		names = []string{""}
@@ -62,11 +60,8 @@ func (j *comparedJobs) storedRuns(ctx context.Context, daemon cmdutil.Daemon) co
 
 // comparedTable is what the comparison with stored runs needs to know of a table, beside its rows.
 type comparedTable struct {
-	jobs   comparedJobs
-	doubts []runtable.Doubt
-	reread []runtable.Reread
-	// zone is that of the table's dates, or nil if every start has a time of day.
-	zone    *time.Location
+	// source is what the daemon needs to pair the rows with its runs. It is nil for a dump.
+	source  *karasuv1.ImportedTable
 	account runtable.Account
 	// rowJobs has all jobs of the table's rows.
 	rowJobs map[string]bool
@@ -77,24 +72,27 @@ type comparedTable struct {
 	interrupted []*karasuv1.InterruptedAttempt
 }
 
-// sizeReadings gives the other readings of the table's rows their sizes.
-func (t *comparedTable) sizeReadings(staged *sizedTable) {
-	for i, d := range t.doubts {
-		t.doubts[i].Run = staged.sized(d.Run)
+// sourceOf describes a table that has been read.
+func (c importTable) sourceOf(name string, table *runtable.Table, runs int) *karasuv1.ImportedTable {
+	if table.Account().IsDump {
+		return nil
 	}
-	for i, r := range t.reread {
-		t.reread[i] = runtable.Reread{Run: staged.sized(r.Run), Former: staged.sized(r.Former)}
+	source := &karasuv1.ImportedTable{KeepBoth: c.KeepBoth, Reviewed: runs <= maxBenchmarkRows}
+	if name != "-" {
+		source.NameChecksum = crc32.ChecksumIEEE([]byte(filepath.Base(name)))
 	}
+	if table.HasDates() {
+		source.DateZone = c.Timezone
+	}
+	return source
 }
 
-// store sends a table to the daemon, and resolves its conflicts with the runs stored before.
-// Runs are replaced only after the table's other rows were accepted.
+// store sends a table to the daemon, after it has replaced any guess at that table.
 func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTable, r *importResult) error {
 	daemon, err := a.Client()
 	if err != nil {
 		return err
 	}
-	table.sizeReadings(staged)
 	benchmarks, err := c.benchmarksOfStoredJobs(staged)
 	if err == nil {
 		err = benchmarks.correctLabels(a, daemon, c.Replace)
@@ -102,19 +100,13 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	if err != nil {
 		return err
 	}
-	compared, earlier, err := c.compare(a, daemon, staged, table)
-	if err == nil && !c.Replace {
-		compared.Conflicts, err = withoutMovedRows(a, compared.Conflicts)
-	}
-	mayNotRead := lacksScope(err)
-	switch {
+	earlier, err := c.findEarlierReadings(a, daemon, staged, table)
+	switch mayNotRead := lacksScope(err); {
 	case a.Ctx.Err() != nil:
 		return errInterrupted
 	case mayNotRead && c.Replace:
 		return errors.New("--replace needs a token with the admin scope; nothing was stored")
-	case mayNotRead:
-		a.Note("this token cannot read runs, so the table was not checked for corrections of stored runs")
-	case err != nil:
+	case err != nil && !mayNotRead:
 		return err
 	}
 	reviews, resumes, err := benchmarks.announce(a, table.order, c.Replace)
@@ -125,45 +117,19 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	if err != nil {
 		return err
 	}
-	r.skipUndecided(a, staged, compared.Undecided)
-	toKeep, toRetire, toReplace := c.divide(compared.Conflicts)
-	toKeep, toReplace = append(toKeep, earlier.conflicting...), append(toReplace, earlier.superseded...)
-	before := staged.Runs
-	for _, found := range earlier.standing {
-		omitRows(staged, found)
-	}
-	alreadyStored := before - staged.Runs
-	if earlier.isConfirmed && staged.Runs == 0 && r.isUnconfirmed() {
-		r.Reading = nil // the guess is not used
-	}
-	for _, found := range toKeep {
-		if excludesRow(found) {
-			omitRows(staged, found)
-		}
-	}
-	if table.account.IsDump { // runs leave their former job first, and the daemon then sees them beside all other attempts
-		if err := r.replace(a, toReplace, false); err != nil {
-			return err
-		}
-		alreadyStored, toReplace = alreadyStored-int(r.Imported+r.Unchanged), nil
-	}
-	// If these rows were imported first, each would stand beside its old version until that is deleted.
-	for _, found := range slices.Concat(toReplace, toRetire) {
-		omitRows(staged, found)
-	}
-	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged.Staged, Interrupted: table.interrupted, Replace: c.Replace})
-	r.addAnswer(a, answer)
-	if err != nil {
+	standing := r.omitReadings(staged, table, earlier)
+	if err := r.replace(a, earlier.superseded); err != nil {
 		return err
 	}
-	r.Unchanged = uint32(max(int(r.Unchanged)+alreadyStored, 0))
-	r.Demoted += compared.Demoted
-	if err = r.keep(a.Ctx, daemon, toKeep); err == nil {
-		err = errors.Join(r.replace(a, toRetire, true), r.replace(a, toReplace, false))
+	sentTwice := int(r.Imported + r.Unchanged)
+	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged.Staged, Interrupted: table.interrupted, Replace: c.Replace, Table: table.source, HadJob: c.hasJob})
+	if r.addAnswer(a, answer); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("the table's new rows were imported, but its conflicts were not all resolved; import it again: %w", err)
+	if answer.GetRefused() {
+		return r.refusal()
 	}
+	r.Unchanged = uint32(max(int(r.Unchanged)+standing-sentTwice, 0))
 	if changesNothing := r.Imported == 0 && r.Replaced == 0; changesNothing && !c.Replace && !resumes {
 		return warnOfOutdatedCopies(a, reviews)
 	}
@@ -173,108 +139,34 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	return r.review(a, reviews)
 }
 
-// divide separates the conflicts that are only reported, those whose runs stop counting, and those whose runs are deleted.
-func (c importTable) divide(conflicts []conflict.Conflict) (toKeep, toRetire, toReplace []conflict.Conflict) {
-	for _, found := range conflicts {
-		counted, isCorrection := found.Corrected()
-		switch {
-		case c.Replace && found.Replaceable():
-			toReplace = append(toReplace, found.Split(maxReplacementRows)...)
-		case c.Replace || !isCorrection: // with --replace, the review decides
-			toKeep = append(toKeep, found)
-		case len(counted.Stored) > 0:
-			toRetire = append(toRetire, counted.Split(maxReplacementRows)...)
+// omitReadings leaves out the rows whose runs stay as another reading made them. It counts those that add nothing.
+func (r *importResult) omitReadings(staged *sizedTable, table *comparedTable, earlier earlierReadings) (standing int) {
+	before := staged.Runs
+	for _, pair := range earlier.standing {
+		staged.Omit(pair.Row.ID())
+	}
+	standing = before - staged.Runs
+	if earlier.isConfirmed && staged.Runs == 0 && r.isUnconfirmed() {
+		r.Reading = nil // the guess is not used
+	}
+	for _, pair := range earlier.conflicting {
+		staged.Omit(pair.Row.ID())
+		for _, run := range pair.Stored {
+			r.addCorrection(run, pair.Row, pairing.OtherReading)
 		}
 	}
-	return toKeep, toRetire, toReplace
+	if table.source != nil {
+		table.source.Partial = staged.Runs < before
+	}
+	return standing
 }
 
-func omitRows(staged *sizedTable, found conflict.Conflict) {
-	for _, row := range found.Rows {
-		staged.Omit(row.ID())
+// refusal asks about the runs that new rows have displaced from their table.
+func (r *importResult) refusal() error {
+	stored := "nothing was stored"
+	if r.Imported > 0 {
+		stored = "only " + report.Counted(r.Imported, "run") + " of other jobs could be stored"
 	}
-}
-
-// skipUndecided omits the rows that wait for the user's choice of an outcome column.
-func (r *importResult) skipUndecided(a *cmdutil.App, staged *sizedTable, rows []runtable.Doubt) {
-	if len(rows) == 0 {
-		return
-	}
-	for _, row := range rows {
-		staged.Omit(row.Run.ID())
-	}
-	r.Skipped += len(rows)
-	advice := withColumn(`an earlier import may have read "{column}" as the outcome; add {choice}`, rows[0].Column)
-	a.Note("skipped %s: %s", report.Counted(len(rows), "row"), advice)
-}
-
-// excludesRow reports whether the row of a conflict must not be stored beside its stored run.
-func excludesRow(found conflict.Conflict) bool {
-	return slices.Contains([]conflict.Evidence{conflict.SameOrigin, conflict.SameRow, conflict.Remapped}, found.Evidence)
-}
-
-// keptAs is the resolution of a conflict whose stored runs are not replaced.
-func keptAs(found conflict.Conflict) resolution {
-	switch {
-	case found.Evidence == conflict.SameRow:
-		return keptOutcome
-	case found.Evidence == conflict.StoredTwice:
-		return keptDuplicate
-	case found.Evidence == conflict.Remapped:
-		return keptMapping
-	case found.Evidence == conflict.SameResult:
-		return keptOtherSize
-	case found.Evidence == conflict.SameOrigin && found.Replaceable():
-		return keptStored
-	}
-	return keptAsRepeat
-}
-
-// keep records conflicts whose runs stay. For a run with a log, --replace would not help.
-func (r *importResult) keep(ctx context.Context, daemon cmdutil.Daemon, conflicts []conflict.Conflict) error {
-	for _, found := range conflicts {
-		logged, err := hasLog(ctx, daemon, found.Stored[0])
-		if err != nil {
-			return err
-		}
-		how := keptAs(found)
-		if logged {
-			how = keptLog
-		}
-		r.addConflict(found, how)
-	}
-	return nil
-}
-
-func hasLog(ctx context.Context, daemon cmdutil.Daemon, run model.Run) (bool, error) {
-	if run.Origin == "" {
-		return false, nil
-	}
-	_, err := daemon.GetExecution(ctx, connect.NewRequest(&karasuv1.GetExecutionRequest{Origin: run.Origin}))
-	if connect.CodeOf(err) == connect.CodeNotFound {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// addConflict records a resolved conflict, with one correction per stored run.
-func (r *importResult) addConflict(found conflict.Conflict, how resolution) {
-	var imported []runValues
-	for _, row := range found.Rows[:min(len(found.Rows), maxShownRows)] {
-		imported = append(imported, valuesOf(row))
-	}
-	measured := func(run model.Run) bool { return run.Metrics != model.Metrics{} }
-	rowsMeasured := slices.ContainsFunc(found.Rows, measured)
-	for _, run := range found.Stored {
-		r.Corrections = append(r.Corrections, correction{
-			RunID: run.ID(), Resolution: how, Stored: valuesOf(run), Imported: imported, Column: found.Column, needsChoice: !found.Replaceable(),
-			DeletedUtilisation: how == replaced && measured(run) && !rowsMeasured,
-		})
-	}
-	switch {
-	case how == replaced:
-		r.Replaced += len(found.Stored)
-	case found.Evidence > conflict.SameResult:
-		r.Conflicts += len(found.Stored)
-	}
+	return &fileError{fmt.Errorf("new rows have taken the place of stored runs in this table, so %s; "+
+		"add --replace if they correct or outdate those runs, or --keep-both if all of them count", stored)}
 }

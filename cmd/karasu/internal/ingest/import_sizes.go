@@ -2,11 +2,11 @@ package ingest
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -63,7 +63,7 @@ func (t *sizedTable) readStored(a *cmdutil.App, hasJob func(string) bool) error 
 	jobs := comparedJobs{names: map[string]bool{}}
 	for job := range t.derived {
 		if hasJob(job) {
-			jobs.add(model.Run{Workload: model.Workload{Job: job}})
+			jobs.add(job)
 		}
 	}
 	if len(jobs.names) == 0 {
@@ -137,7 +137,7 @@ func (t *sizedTable) sized(row model.Run) model.Run {
 	return row
 }
 
-func (t *sizedTable) rows() conflict.Runs {
+func (t *sizedTable) rows() iter.Seq2[model.Run, error] {
 	return func(yield func(model.Run, error) bool) {
 		for m, err := range t.All() {
 			var row model.Run

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/report"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
@@ -218,7 +219,7 @@ func (r importResult) print(w *bytes.Buffer) {
 func (r importResult) printReplacedJobs(w *bytes.Buffer) {
 	lost := map[string]int{}
 	for _, c := range r.Corrections {
-		if job := c.Stored.Job; c.Resolution == replaced && job != "" && !r.jobs[job] {
+		if job := c.Stored.Job; c.Resolution == pairing.Replaced && job != "" && !r.jobs[job] {
 			lost[job]++
 		}
 	}

@@ -2,13 +2,14 @@ package ingest
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
-	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/conflict"
+	"github.com/karasu-project/karasu/cmd/karasu/internal/ingest/internal/readings"
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/base/terminal"
 	"github.com/karasu-project/karasu/node/report"
@@ -92,6 +93,9 @@ func (r *importResult) review(a *cmdutil.App, requests []*karasuv1.ReviewTableRe
 		if n := res.Msg.GetReplacedRuns(); n > 0 {
 			r.noteOutdated(a, job, fmt.Sprintf("the table counts instead of %s, which karasu runs list still shows", report.Counted(n, "earlier run")))
 		}
+		if isDump := request.GetRows()[0].GetAllocation().GetFromDump(); isDump { // it has no sweeps, and its rows repeat nothing
+			continue
+		}
 		keepsAllRuns := res.Msg.GetNotice() == "" && res.Msg.GetReplacedRuns() == 0
 		if err := r.noteRepeats(a, request, keepsAllRuns); err != nil {
 			return err
@@ -115,6 +119,9 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replace
 		return err
 	}
 	for _, job := range slices.Sorted(maps.Keys(b)) {
+		if !slices.ContainsFunc(b[job], func(row model.Run) bool { return row.Start.IsZero() }) {
+			continue
+		}
 		wanted := b[job][0].Workload
 		former, err := formerProgram(b[job], (&comparedJobs{names: map[string]bool{job: true}}).storedRuns(a.Ctx, daemon))
 		if err != nil {
@@ -141,7 +148,7 @@ func (b benchmarks) correctLabels(a *cmdutil.App, daemon cmdutil.Daemon, replace
 }
 
 // formerProgram returns the other labels of a job's undated runs if each of them is a row, and otherwise nil.
-func formerProgram(rows []model.Run, stored conflict.Runs) (*karasuv1.JobLabels, error) {
+func formerProgram(rows []model.Run, stored iter.Seq2[model.Run, error]) (*karasuv1.JobLabels, error) {
 	wanted := rows[0].Workload.Topic()
 	var former []model.Workload
 	for run, err := range stored {
@@ -153,7 +160,7 @@ func formerProgram(rows []model.Run, stored conflict.Runs) (*karasuv1.JobLabels,
 			continue
 		}
 		run.Workload.Framework, run.Workload.Algorithm = wanted.Framework, wanted.Algorithm
-		if !slices.ContainsFunc(rows, func(row model.Run) bool { return conflict.IsSameRun(run, row) }) {
+		if !slices.ContainsFunc(rows, func(row model.Run) bool { return readings.IsSameRun(run, row) }) {
 			return nil, nil
 		}
 		former = append(former, own)

@@ -1,8 +1,7 @@
-package conflict
+package pairing
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -29,32 +28,12 @@ func TestARollingTableStoresEachRowOnce(t *testing.T) {
 				}
 				rows = append(rows, run(start, float64(1000+day)))
 			}
-			if stored = imported(t, rows, stored, replaces); len(stored) != first+window {
+			isDated := !rows[0].Start.IsZero() // otherwise --replace would outdate the run that has left the table
+			if stored = imported(rows, stored, replaces && isDated); len(stored) != first+window {
 				t.Fatalf("seed %d: %d days are stored as %d runs", seed, first+window, len(stored))
 			}
 		}
 	}
-}
-
-// imported returns the stored runs after an import.
-func imported(t *testing.T, rows, stored []model.Run, replaces bool) []model.Run {
-	t.Helper()
-	without := func(runs, removed []model.Run) []model.Run {
-		ids := map[string]bool{}
-		for _, r := range removed {
-			ids[r.ID()] = true
-		}
-		return slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return ids[r.ID()] })
-	}
-	for _, c := range find(t, rows, stored) {
-		switch {
-		case replaces && c.Replaceable():
-			stored = without(stored, c.Stored)
-		case c.Evidence == Remapped:
-			rows = without(rows, c.Rows)
-		}
-	}
-	return append(stored, without(rows, stored)...)
 }
 
 func TestEqualRuntimesOfAnHourlyJobAreNoMovedRows(t *testing.T) {
@@ -65,7 +44,7 @@ func TestEqualRuntimesOfAnHourlyJobAreNoMovedRows(t *testing.T) {
 		for hour := range 24 {
 			rows = append(rows, run(morning.Add(time.Duration(24*day+hour)*time.Hour+time.Minute), float64(60+random.IntN(20))))
 		}
-		if found := find(t, rows, stored); len(found) > 0 {
+		if found := find(Table{}, rows, stored); len(found) > 0 {
 			t.Fatalf("day %d has the conflicts %v", day, found)
 		}
 		stored = append(stored, rows...)

@@ -1,4 +1,9 @@
-package conflict
+// Package readings finds the runs that another reading made of a table, such as an earlier guess at it.
+//
+// A reading can change a row's job, labels, size and even runtime. One equal runtime may be chance, so rows are paired
+// only with a source of runs that matches the table as a whole. That takes all of its rows, whereas the daemon gets
+// them in batches.
+package readings
 
 import (
 	"cmp"
@@ -8,24 +13,28 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
-// Another reading of a table can change a row's job, labels, size and even runtime. One equal runtime may
-// be chance, so rows are paired only with a source of runs that matches the table as a whole.
+// Pair is a row and the runs that other readings made of it. There is at least one.
+type Pair struct {
+	Row    model.Run
+	Stored []model.Run
+}
 
-// PairReadings returns the stored runs that earlier readings made of a table's rows, each with its row.
+// Find returns the stored runs that earlier readings made of a table's rows, each with its row.
 // A source is one guessed table, or else one job. A row has several runs only if the table now has fewer.
-func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Conflict) {
+func Find(rows, stored []model.Run, table runtable.Account) (pairs []Pair) {
 	sources := map[string][]model.Run{}
 	for _, run := range stored {
 		source := cmp.Or(run.Doubts.Find(model.DoubtGuessedReading).Key(), "job "+run.Workload.Job)
-		if table.WasInQuestion(run) {
+		if question := pairing.QuestionOf(&run); question.Exists() && question.Checksum == table.Checksum {
 			source = table.Doubt.Key()
 		}
 		sources[source] = append(sources[source], run)
 	}
-	identical, sameSize, sameTime := indexBy(rows, contentID), indexBy(rows, sizeAndResult), indexBy(rows, result)
+	identical, sameSize, sameTime := indexBy(rows, pairing.ContentID), indexBy(rows, sizeAndResult), indexBy(rows, result)
 	for _, source := range slices.Sorted(maps.Keys(sources)) {
 		m := matching{rows: rows, unpaired: sources[source], taken: map[int]bool{}}
 		possible := min(len(rows), len(m.unpaired))
@@ -37,7 +46,7 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 		isSameFile := isUnchangedFile || slices.ContainsFunc(sources[source][0].Doubts, table.IsGuessAtFile)
 		mostlyMatches := 2*len(m.pairs) > possible && (len(m.pairs) > 1 || isIdentical)
 		if !isUnchangedFile && !mostlyMatches {
-			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Conflict) bool { return !onlyCountsGPUs(pair) })...)
+			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Pair) bool { return !onlyCountsGPUs(pair) })...)
 			continue
 		}
 		if isSameFile { // a runtime was edited, or comes from another column
@@ -53,8 +62,8 @@ func PairReadings(rows, stored []model.Run, table runtable.Account) (pairs []Con
 
 // onlyCountsGPUs reports whether a row is a stored run that has gone from a stand-in such as node to one for its GPUs.
 // A table does that to a job once its GPUs vary, however little it overlaps with the earlier one.
-func onlyCountsGPUs(pair Conflict) bool {
-	stored, row := pair.Stored[0], pair.Rows[0]
+func onlyCountsGPUs(pair Pair) bool {
+	stored, row := pair.Stored[0], pair.Row
 	before, after := stored.Configuration.MachineType, row.Configuration.MachineType
 	countsGPUs := catalog.IsStandIn(row.Workload.Infrastructure, after) && (after == "gpu" || !catalog.IsUnit(after))
 	hadSameModel := stored.GPUModel != "" && catalog.StandInForGPU(stored.GPUModel) == after
@@ -65,7 +74,9 @@ func onlyCountsGPUs(pair Conflict) bool {
 }
 
 // IsSameRun reports whether a row would be stored under a run's ID.
-func IsSameRun(stored, row model.Run) bool { return contentID(stored) == contentID(row) }
+func IsSameRun(stored, row model.Run) bool {
+	return pairing.ContentID(stored) == pairing.ContentID(row)
+}
 
 func result(r model.Run) string { return fmt.Sprintf("%.6g %d", r.RuntimeSeconds, r.Start.UnixMilli()) }
 
@@ -96,7 +107,7 @@ func indexBy(rows []model.Run, keyOf func(model.Run) string) rowIndex {
 type matching struct {
 	rows, unpaired []model.Run
 	taken          map[int]bool
-	pairs          []Conflict
+	pairs          []Pair
 }
 
 func (m *matching) pairBy(index rowIndex) {
@@ -107,7 +118,7 @@ func (m *matching) pairBy(index rowIndex) {
 			tried[key]++
 			if !m.taken[i] {
 				m.taken[i] = true
-				m.pairs = append(m.pairs, Conflict{Evidence: Remapped, Stored: []model.Run{run}, Rows: []model.Run{m.rows[i]}})
+				m.pairs = append(m.pairs, Pair{m.rows[i], []model.Run{run}})
 				return true
 			}
 		}
@@ -119,7 +130,7 @@ func (m *matching) pairBy(index rowIndex) {
 func (m *matching) pairBySize() {
 	stored, read := 1, 1
 	if len(m.pairs) > 0 {
-		stored, read = m.pairs[0].Stored[0].Configuration.ScaleOut, m.pairs[0].Rows[0].Configuration.ScaleOut
+		stored, read = m.pairs[0].Stored[0].Configuration.ScaleOut, m.pairs[0].Row.Configuration.ScaleOut
 	}
 	index := indexBy(m.rows, func(row model.Run) string {
 		row.Configuration.ScaleOut = row.Configuration.ScaleOut * stored / read

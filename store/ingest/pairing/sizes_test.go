@@ -1,4 +1,4 @@
-package conflict
+package pairing
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/store/ingest/runtable"
 )
 
 // nightly returns runs on one machine type that start at the same time each day. They take up to spread different
@@ -45,14 +44,14 @@ func TestCorrectedSizesReplaceOnlyTheirOwnRuns(t *testing.T) {
 		for i := range wrong {
 			wrong[i].Configuration = wrongSizes[int(seed)%len(wrongSizes)]
 		}
-		if found := find(t, wrong, other); len(found) > 0 {
+		if found := find(Table{}, wrong, other); len(found) > 0 {
 			t.Fatalf("seed %d: the clusters have the conflicts %v", seed, found)
 		}
 		stored, corrected := slices.Concat(other, wrong), 15+random.IntN(days-14)
 		if isDoubled := random.IntN(2) == 0; isDoubled {
 			stored = append(stored, right[:corrected]...)
 		}
-		got, want := imported(t, right[:corrected], stored, true), slices.Concat(other, right[:corrected], wrong[corrected:])
+		got, want := imported(right[:corrected], stored, true), slices.Concat(other, right[:corrected], wrong[corrected:])
 		if !slices.Equal(sortedIDs(got), sortedIDs(want)) {
 			t.Fatalf("seed %d: %d runs are stored as %d, or not the right ones", seed, len(want), len(got))
 		}
@@ -78,35 +77,10 @@ func TestSimultaneousRunsAreNeverLost(t *testing.T) {
 		first, second := onPartition("std"), onPartition("big")
 		both := slices.Concat(first, second)
 		for _, stored := range [][]model.Run{first, both} {
-			if got := imported(t, second, stored, random.IntN(2) == 0); !slices.Equal(sortedIDs(got), sortedIDs(both)) {
+			if got := imported(second, stored, random.IntN(2) == 0); !slices.Equal(sortedIDs(got), sortedIDs(both)) {
 				t.Fatalf("seed %d: %d runs are stored as %d", seed, len(both), len(got))
 			}
 		}
-	}
-}
-
-// An earlier release stored the table twice: on a wrong machine type, and with a size that it misread.
-func TestAllFormerSizesAreReplacedAtOnce(t *testing.T) {
-	right := nightly(rand.New(rand.NewPCG(1, 0)), 10, 200, model.Configuration{MachineType: "gpu-8cpu-1gpu", ScaleOut: 2})
-	var stored []model.Run
-	var reread []runtable.Reread
-	for _, row := range right {
-		misread, mistyped := row, row
-		misread.Configuration, mistyped.Configuration = model.Configuration{MachineType: "gpu", ScaleOut: 1}, model.Configuration{MachineType: "a100", ScaleOut: 1}
-		stored, reread = append(stored, misread, mistyped), append(reread, runtable.Reread{Run: row, Former: misread})
-	}
-	found, err := Find(each(right), each(stored), nil, reread, berlin)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var replaced []model.Run
-	for _, c := range found.Conflicts {
-		if c.Replaceable() {
-			replaced = append(replaced, c.Stored...)
-		}
-	}
-	if !slices.Equal(sortedIDs(replaced), sortedIDs(stored)) || len(found.Conflicts) != len(right) {
-		t.Errorf("%d of %d runs are replaced, in %d conflicts for %d rows", len(replaced), len(stored), len(found.Conflicts), len(right))
 	}
 }
 
@@ -129,30 +103,30 @@ func TestEvidenceOfAnotherSize(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		stored, rows []model.Run
-		want         []Evidence
+		want         []Resolution
 	}{
-		"three runtimes": {series(morning, 3), series(morning, 3, moved), []Evidence{Resized, Resized, Resized}},
-		"one runtime":    {series(morning, 1), series(morning, 1, moved), []Evidence{SameResult}},
+		"three runtimes": {series(morning, 3), series(morning, 3, moved), []Resolution{Resized, Resized, Resized}},
+		"one runtime":    {series(morning, 1), series(morning, 1, moved), []Resolution{OtherSize}},
 		"a failure beside it": {
-			append(series(morning, 1), run(morning, 5, fails)), append(series(morning, 1, moved), run(morning, 5, fails, moved)), []Evidence{SameResult, SameResult},
+			append(series(morning, 1), run(morning, 5, fails)), append(series(morning, 1, moved), run(morning, 5, fails, moved)), []Resolution{OtherSize},
 		},
 		"two partitions stored as one": {
 			slices.Concat(series(morning, 3), series(morning, 3, slower)), slices.Concat(series(morning, 3, moved), series(morning, 3, slower, movedElsewhere)),
-			slices.Repeat([]Evidence{Resized}, 6),
+			slices.Repeat([]Resolution{Resized}, 6),
 		},
 		"only failures":       {series(morning, 3, fails), series(morning, 3, fails, moved), nil},
-		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Evidence{SameResult, SameResult, SameResult}},
+		"no start":            {series(time.Time{}, 3), series(time.Time{}, 3, moved), []Resolution{OtherReading, OtherReading, OtherReading}},
 		"one without a start": {series(time.Time{}, 1), series(time.Time{}, 1, moved), nil},
-		"two sizes":           {series(morning, 2), series(morning, 2, moved), []Evidence{Resized, Resized}},
+		"two sizes":           {series(morning, 2), series(morning, 2, moved), []Resolution{Resized, Resized}},
 		"no labels":           {series(morning, 3), series(morning, 3, moved, func(r *model.Run) { r.Workload.Algorithm = model.Unlabelled }), nil},
-		"job arrays":          {series(morning, 3, isTask), series(morning, 3, isTask, moved), []Evidence{SameResult, SameResult, SameResult}},
+		"job arrays":          {series(morning, 3, isTask), series(morning, 3, isTask, moved), nil},
 		"other datasets": {
 			series(morning, 3, func(r *model.Run) { r.Workload.Dataset = "a" }), series(morning, 3, moved, func(r *model.Run) { r.Workload.Dataset = "b" }), nil,
 		},
 	} {
-		var got []Evidence
-		for _, found := range find(t, c.rows, c.stored) {
-			got = append(got, found.Evidence)
+		var got []Resolution
+		for _, found := range find(Table{}, c.rows, c.stored) {
+			got = append(got, found.how)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
