@@ -10,6 +10,11 @@ from meter import Home, Message
 LABELS = "--infrastructure aws-ec2 --framework spark --algorithm a0"
 TOPIC_PAGE = "topic?name=aws-ec2/spark/a0"
 
+DUMP_FLAGS = (
+    "--infrastructure slurm --framework pytorch --algorithm resnet "
+    "--map Partition=machine_type --timezone UTC --skip-bad"
+)
+
 
 def import_runs(home: Home, rng: random.Random, jobs: int, runs: int, programs: int = 10) -> None:
     """Time the import of a table of Spark jobs."""
@@ -208,8 +213,7 @@ def long_dump(home: Home, rng: random.Random, rows: int) -> None:
     """Time a Slurm user's history with 100 runs of each job, and then new jobs."""
     home.use_catalog(inputs.PARTITIONS)
     inputs.write(home.folder / "sacct.txt", inputs.sacct_dump(rng, rows, rows // 100))
-    labels = "--infrastructure slurm --framework pytorch --algorithm resnet"
-    dump = f"import csv sacct.txt {labels} --map Partition=machine_type --timezone UTC --skip-bad"
+    dump = f"import csv sacct.txt {DUMP_FLAGS}"
     with home.daemon():
         home.time(f"{dump} --dry-run", "`import csv --dry-run`", writes=False)
         home.time(dump, "`import csv`", writes=True)
@@ -225,6 +229,21 @@ def long_dump(home: Home, rng: random.Random, rows: int) -> None:
             "search run --job md --algorithm gromacs --efficiency 70% -- sbatch md.sh",
             "run --job nightly -- sbatch md.sh",
         )
+
+
+def many_nights(home: Home, rng: random.Random, nights: int) -> None:
+    """Time the last of some nightly dumps, each with 300 rows of 100 jobs, and its publication."""
+    home.use_catalog(inputs.PARTITIONS)
+    rows_per_night = 300
+    header, *rows = inputs.sacct_dump(rng, rows_per_night * nights, 100, days=nights)
+    inputs.write(home.folder / "history.txt", [header, *rows[:-rows_per_night]])
+    inputs.write(home.folder / "night.txt", [header, *rows[-rows_per_night:]])
+    with home.daemon():
+        home.run(f"import csv history.txt {DUMP_FLAGS}")
+        home.run("share publish")
+        home.settle()
+        home.time(f"import csv night.txt {DUMP_FLAGS}", "One night's `import csv`", writes=True)
+        home.change("share publish")
 
 
 def wide_table(home: Home, rng: random.Random, columns: int) -> None:
@@ -316,6 +335,7 @@ KINDS = {
     "recurring": Kind("Searches of recurring jobs", 6, many_searches_of_recurring_jobs),
     "catalog": Kind("Own machine types", 180, many_machine_types),
     "dump": Kind("Rows of sacct", 10_000, long_dump),
+    "nights": Kind("Nightly dumps", 36, many_nights),
     "columns": Kind("Columns of llama-bench", 1600, wide_table),
     "logs": Kind("Spark logs", 30, many_logs),
     "stages": Kind("Stages of a Spark job", 20, many_stages),

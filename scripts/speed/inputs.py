@@ -57,7 +57,9 @@ def spark_runs(
             )
 
 
-def sacct_dump(rng: random.Random, rows: int, jobs: int) -> Iterator[str]:
+def sacct_dump(
+    rng: random.Random, rows: int, jobs: int, days: int = HISTORY_DAYS
+) -> Iterator[str]:
     """Yield the output of sacct. Two of three jobs run on 1, 2 or 4 GPUs, and the rest on nodes."""
     yield "JobID|JobName|Partition|State|Start|Elapsed|NNodes|NCPUS|AllocTRES|DerivedExitCode"
     for row in range(rows):
@@ -67,7 +69,7 @@ def sacct_dump(rng: random.Random, rows: int, jobs: int) -> Iterator[str]:
         gpus = f"gres/gpu:{model}={size},gres/gpu={size}," if model else ""
         seconds = (3000 + 37 * (job % 200)) * (0.1 + 0.9 / size) * rng.lognormvariate(0, 0.04)
         state = rng.choices(("COMPLETED", "FAILED", "CANCELLED by 1001"), (94, 3, 3))[0]
-        start = timestamp(days_ago(HISTORY_DAYS * (rows - row) / rows), zone="")
+        start = timestamp(days_ago(days * (rows - row) / rows), zone="")
         elapsed = time.strftime("%H:%M:%S", time.gmtime(seconds))
         yield (
             f"{100_000 + row}|train_{job}|{partition}|{state}|{start}|{elapsed}|{nodes}|{cpus}|"
