@@ -30,7 +30,7 @@ func (e *tableEffect) refuses() bool {
 	return slices.ContainsFunc(e.corrections, func(c Correction) bool { return c.Resolution == pairing.Edited })
 }
 
-func (e *tableEffect) changesRuns() bool { return len(e.deleted)+len(e.retired) > 0 }
+func (e *tableEffect) changesRuns() bool { return len(e.deleted)+len(e.retired)+len(e.revived) > 0 }
 
 // pairRows returns the rows to store, and what else they change. A row whose run has been renamed or relabelled with
 // its job becomes that run, so that only [pairing.Table.Replaces] undoes such a change. The caller must hold the sizer.
@@ -64,6 +64,9 @@ func (d *DB) pairRows(ctx context.Context, rows []model.Run, table *pairing.Tabl
 		if err := d.findCandidates(ctx, name, &jobs[k], table.IsPartial); err != nil {
 			return nil, nil, err
 		}
+	}
+	if table.KeepsBoth {
+		e.reviveAll(jobs)
 	}
 	isOmitted := map[int]bool{}
 	for _, pair := range pairing.Find(*table, jobs, d.sizing.catalog()) {
@@ -159,6 +162,17 @@ func (e *tableEffect) giveWay(c Correction, j pairing.Job, own int) model.Run {
 	e.deleted, e.gone[r.IDs[0]] = append(e.deleted, r), c.Stored
 	c.Row.Trial = c.Row.Trial || c.Stored.Trial
 	return c.Row
+}
+
+// reviveAll lets the rows count again that others were taken to correct.
+func (e *tableEffect) reviveAll(jobs []pairing.Job) {
+	for _, j := range jobs {
+		for row, own := range j.Own {
+			if own != allocation.NoMatch && j.Stored[own].Doubts.Has(model.DoubtReplaced) && !j.Rows[row].Doubts.Has(model.DoubtReplaced) {
+				e.revived = append(e.revived, j.Stored[own].ID())
+			}
+		}
+	}
 }
 
 // countDemoted leaves out the jobs whose sizes are derived, for which [DB.planJob] counts.

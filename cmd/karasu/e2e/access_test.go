@@ -122,6 +122,25 @@ func TestAReportTokenImportsARetractedJob(t *testing.T) {
 	}
 }
 
+func TestAReportTokenRevisesADatedRuntime(t *testing.T) {
+	t.Parallel()
+	o, dir := newLocalHome(t, "acme", "[api]\ntcp = '127.0.0.1:0'\n"), t.TempDir()
+	o.start()
+	token := writeFile(t, dir, "token", o.line("token create jobs --scope report"))
+	for _, rows := range []string{"4,1000,2026-12-01T10:00:00Z\n", "4,1200,2026-12-01T10:00:00Z\n4,1210,2026-12-02T10:00:00Z\n"} {
+		_, errs, code := o.run("import", "csv", writeFile(t, dir, "export.csv", "nodes,runtime_s,start\n"+rows), "--job", "md",
+			"--infrastructure", "aws-ec2", "--framework", "mpi", "--algorithm", "gromacs", "--machine-type", "c5.4xlarge",
+			"--api", "http://"+o.listener("serving the API"), "--token-file", token)
+		if code != 0 || strings.Contains(errs, "16m40s") {
+			t.Fatalf("exit %d, or the token has seen a stored run: %s", code, errs)
+		}
+	}
+	runs := o.line("runs list")
+	if !regexp.MustCompile(`16m40s.*stands in its place`).MatchString(runs) || strings.Count(runs, "stands in") != 1 || strings.Count(runs, "4xc5") != 3 {
+		t.Errorf("want the revision and the new run to count:\n%s", runs)
+	}
+}
+
 func TestAReportTokenImportsTwoTablesOfCoresForOneJob(t *testing.T) {
 	t.Parallel()
 	o, dir := newLocalHome(t, "acme", "[api]\ntcp = '127.0.0.1:0'\n"), t.TempDir()

@@ -42,6 +42,12 @@ func isOnNodesOf(allocated, whole allocation.Shape) bool {
 	return !whole.Allocation.IsKnown() && whole.Size == nodes
 }
 
+// mayBeDuplicate reports whether a run may give way to a row that is stored already, as earlier imports may have left it.
+// That needs [Table.Replaces], and spares the runs of another cluster or program.
+func (p *pairing) mayBeDuplicate(row, run int) bool {
+	return p.Replaces && (!p.counts(run) || p.Rows[row].Workload.Topic() == p.Stored[run].Workload.Topic())
+}
+
 // mayDoSameWork reports whether two runs agree in the dataset and the arguments that both state.
 func mayDoSameWork(a, b *model.Run) bool {
 	differs := func(x model.Argument) bool {
@@ -64,8 +70,8 @@ func equalOrMissing[T comparable](a, b T) bool {
 // hasOpenQuestion reports whether a run is in doubt until a flag or the catalog says how to read its table.
 func hasOpenQuestion(r *model.Run) bool {
 	column := r.Doubts.Find(model.DoubtUnequalWork).Subject
-	hasUnusedGPUs := heading.CountOf(column) == heading.GPUs || heading.PerNodeOf(column) == heading.GPUs
-	return hasUnusedGPUs || QuestionOf(r).Exists() || r.Doubts.Has(model.DoubtPhysicalCores, model.DoubtMixedGPUs, model.DoubtOtherGPU,
+	hasUnusedCount := heading.CountOf(column) == heading.GPUs || heading.CountOf(column) == heading.Cores || heading.PerNodeOf(column) == heading.GPUs
+	return hasUnusedCount || QuestionOf(r).Exists() || r.Doubts.Has(model.DoubtPhysicalCores, model.DoubtMixedGPUs, model.DoubtOtherGPU,
 		model.DoubtMovedToOtherGPU, model.DoubtMergedGPUs, model.DoubtUncountedGPUs, model.DoubtGPUsPerNode)
 }
 

@@ -69,7 +69,7 @@ func (r Resolution) OmitsRow() bool {
 // Retires reports whether the run stays stored, but stops counting.
 func (r Resolution) Retires() bool { return r == Retired || r == Resized }
 
-// Job has a table's rows of one job, and the stored runs that may be theirs.
+// Job has a table's rows of one job, which are at least one, and the stored runs that may be theirs.
 type Job struct {
 	Rows, Stored []model.Run
 	// Own has the position of each row's own run, or [allocation.NoMatch].
@@ -124,9 +124,10 @@ type pairing struct {
 func newPairing(t Table, j Job, machines *catalog.Catalog) *pairing {
 	p := &pairing{Table: t, Job: j, machines: machines, isFree: make([]bool, len(j.Stored)), isPaired: make([]bool, len(j.Rows)), sameSizes: map[[2]allocation.Shape]bool{}}
 	for i := range j.Stored {
-		// An origin identifies its run, a dump's rows have their own rules, and a guess gives way to a new reading as a whole.
+		// An origin identifies its run, a dump's rows have their own rules, and a guess gives way to a confirmed reading as a whole.
 		r := &j.Stored[i]
-		p.isFree[i] = r.Origin == "" && (t.Replaces || !r.Allocation.FromDump) && !r.Doubts.Has(model.DoubtGuessedReading)
+		isOtherKind := r.Doubts.Has(model.DoubtGuessedReading) && !j.Rows[0].Doubts.Has(model.DoubtGuessedReading)
+		p.isFree[i] = r.Origin == "" && (t.Replaces || !r.Allocation.FromDump) && !isOtherKind
 	}
 	for row, run := range j.Own {
 		if p.isPaired[row] = j.Rows[row].Origin != "" || j.Rows[row].Allocation.FromDump; run != allocation.NoMatch {

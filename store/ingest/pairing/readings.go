@@ -37,8 +37,8 @@ func (p *pairing) pairSameResults() {
 		}
 		for _, row := range g.rows {
 			at := slices.IndexFunc(g.runs, func(run int) bool {
-				// A stored row has been compared with the runs that no longer count.
-				isOpen := p.counts(run) || p.isFree[run] && (p.Replaces || p.Own[row] == allocation.NoMatch)
+				// Beside a stored row, the run is a second reading of it or the user has kept both.
+				isOpen := p.isFree[run] && (p.Own[row] == allocation.NoMatch || p.counts(run) && p.isNew(row) || p.mayBeDuplicate(row, run))
 				return isOpen && p.haveSameSize(row, run) && agree(&p.Stored[run], &p.Rows[row])
 			})
 			switch {

@@ -57,11 +57,9 @@ func (p *pairing) eachSize(g *group, pair func(rows, runs []int)) {
 // pairAtOneTime takes rows for corrections unless they are fewer than the runs, some of which are then from another table.
 func (p *pairing) pairAtOneTime(rows, runs []int) {
 	newRows, counted := where(rows, p.isNew), where(runs, p.counts)
-	if len(newRows) == 0 && p.Replaces { // an earlier import has stored the correction beside its run
-		newRows = rows
-	}
 	if len(newRows) == 0 {
-		return
+		runs = where(runs, func(run int) bool { return p.mayBeDuplicate(rows[0], run) })
+		newRows, counted = rows, where(runs, p.counts)
 	}
 	for i, run := range counted {
 		if len(counted) <= len(newRows) {

@@ -31,6 +31,7 @@ type match struct {
 	// isEvidence is false for a failure, since all sizes may reach one time limit. So it is for a task of a job array,
 	// since some task of another array has nearly any runtime.
 	isEvidence bool
+	wasNew     bool
 }
 
 // pairOtherSizes applies rule 4.
@@ -50,15 +51,15 @@ func pairOtherSizes(jobs []*pairing) {
 		for _, m := range r.matches {
 			start := m.Rows[m.row].Start
 			// A single edit shows in a table that is otherwise stored. A job's own nodes hardly begin and end together.
-			isEdit := m.isEvidence && m.isNew(m.row) && !start.IsZero() && (m.isStoredTable() || r.isTimed && r.from == r.to)
+			isEdit := m.isEvidence && !start.IsZero() && (m.wasNew && m.isStoredTable() || r.isTimed && r.from == r.to)
 			isOfReplacedRun := m.Replaces && r.isTimed && m.Stored[m.run].Doubts.Has(model.DoubtReplaced)
 			switch {
-			case !m.isFree[m.run]:
+			case !m.isFree[m.run], !m.wasNew && !m.mayBeDuplicate(m.row, m.run):
 			case isCertain && !r.isTimed:
 				m.addReading(m.row, m.run)
 			case isCertain, isEdit, isOfReplacedRun:
 				m.add(m.row, m.run, Resized)
-			case r.isTimed && m.isEvidence && m.isNew(m.row):
+			case r.isTimed && m.isEvidence && m.wasNew:
 				m.add(m.row, m.run, OtherSize)
 			}
 		}
@@ -108,7 +109,7 @@ func (r *resizing) add(p *pairing, rows, runs []int, nodeTypes int) {
 		}
 		run := candidates[at]
 		isAlone := rowKin[kinOf(&p.Rows[row])] == 1 && runKin[kinOf(&p.Stored[run])] <= nodeTypes
-		isMatched[run], r.matches = true, append(r.matches, match{p, row, run, isAlone && p.Rows[row].Outcome == model.OK})
+		isMatched[run], r.matches = true, append(r.matches, match{p, row, run, isAlone && p.Rows[row].Outcome == model.OK, p.isNew(row)})
 		return false
 	})
 	newRows := where(otherRows, p.isNew)

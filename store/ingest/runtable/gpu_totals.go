@@ -2,6 +2,7 @@ package runtable
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 )
@@ -26,12 +27,15 @@ func (c gpuCount) fitsAllNodes() bool { return c.count%c.nodes == 0 && c.count <
 type gpuTotals struct {
 	column string
 	stated GPUCounts
-	// describesNodes is true if every count is that of its row's machine type. fitsNothing is true if no meaning fits all rows.
-	describesNodes, fitsNothing bool
+	// describesNodes is true if every count is that of its row's machine type, while the nodes vary.
+	describesNodes bool
+	// fitsNothing is true if no meaning fits all rows.
+	fitsNothing bool
 }
 
 func newGPUTotals(column string, stated GPUCounts, rows []gpuCount) gpuTotals {
-	g, fitEachNode, fitAllNodes := gpuTotals{column: column, stated: stated, describesNodes: len(rows) > 0}, true, true
+	nodesVary := slices.ContainsFunc(rows, func(row gpuCount) bool { return row.nodes != rows[0].nodes })
+	g, fitEachNode, fitAllNodes := gpuTotals{column: column, stated: stated, describesNodes: nodesVary}, true, true
 	for _, row := range rows {
 		if row.count > 0 && row.nodes > 0 && row.nodeGPUs > 0 {
 			g.describesNodes = g.describesNodes && row.count == row.nodeGPUs

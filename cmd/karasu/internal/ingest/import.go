@@ -47,7 +47,7 @@ type importTable struct {
 	Mapping        string   `help:"Read the meaning of the columns from a TOML file." placeholder:"FILE" type:"path" xor:"mapping"`
 	SkipBad        bool     `help:"Import the valid rows of a partly invalid file."`
 	Replace        bool     `help:"Replace stored runs that have the job and start time of a row, but another result or size. Older figures for the sizes of a benchmark stop counting." xor:"correction"`
-	KeepBoth       bool     `help:"Take new rows for further runs, and not for corrections of stored ones." xor:"correction"`
+	KeepBoth       bool     `help:"Let all rows count, and take none for the correction of a stored run." xor:"correction"`
 	DryRun         bool     `help:"Validate without storing. Needs no daemon."`
 	Infrastructure string   `help:"Default value if the file lacks this column, such as aws-ec2." placeholder:"SLUG"`
 	Framework      string   `help:"Default value if the file lacks this column." placeholder:"SLUG"`

@@ -17,7 +17,7 @@ type labelsByJob map[string]newjob.Labels
 func (c importTable) labelsForStoredJobs(staged *sizedTable) (labelsByJob, error) {
 	isUnlabelled, err := c.storedJobs()
 	if lacksScope(err) {
-		return nil, nil // the user has been told that this token cannot read runs
+		return nil, nil // this token can neither read nor relabel runs
 	}
 	if err != nil || !slices.Contains(slices.Collect(maps.Values(isUnlabelled)), true) {
 		return nil, err

@@ -25,7 +25,7 @@ const maxShownCorrections = 10
 // keptAttempt is a run of a dump that its row contradicts, and that --replace would correct.
 const keptAttempt pairing.Resolution = "kept_attempt"
 
-const rowsCountInstead = "the rows count instead, and karasu runs list still shows the earlier runs"
+const rowsCountInstead = "the rows count instead; if those were other runs, import their table again with --keep-both"
 
 // resolutionTexts explain each resolution, in the order of printing. The heading takes a count.
 var resolutionTexts = []struct {
@@ -93,6 +93,12 @@ func (r *importResult) addCorrection(run, row model.Run, how pairing.Resolution)
 	case pairing.Replaced:
 		r.Replaced, c.DeletedUtilisation = r.Replaced+1, run.Metrics != model.Metrics{} && row.Metrics == model.Metrics{} && !row.Allocation.FromDump
 	case pairing.Repeated, pairing.OtherSize:
+	case pairing.Retired, pairing.Resized:
+		if run.Start.IsZero() { // --replace has outdated it, and does no more
+			r.Demoted++
+		} else {
+			r.Conflicts++
+		}
 	case pairing.OtherOutcome:
 		r.Conflicts, c.Column = r.Conflicts+1, row.Doubts.Find(model.DoubtUnsuccessful).Subject
 	default:

@@ -56,7 +56,8 @@ func (c importTable) findEarlierReadings(a *cmdutil.App, daemon cmdutil.Daemon, 
 		}
 		rows = append(rows, row)
 	}
-	pairs := readings.Find(rows, candidates, table.account)
+	// A mere edit is left to the daemon, which asks about it. A confirmation says that the file is right as it is.
+	pairs := readings.Find(rows, candidates, table.account, c.Replace || !c.KeepBoth && !table.account.Unconfirmed)
 	if !c.Replace {
 		if err := table.keepNewNames(a, pairs); err != nil {
 			return earlier, err

@@ -25,7 +25,8 @@ type Pair struct {
 
 // Find returns the stored runs that earlier readings made of a table's rows, each with its row.
 // A source is one guessed table, or else one job. A row has several runs only if the table now has fewer.
-func Find(rows, stored []model.Run, table runtable.Account) (pairs []Pair) {
+// If takesEdits is true, a guessed run also gives way to a row of the edited file that only has its size.
+func Find(rows, stored []model.Run, table runtable.Account, takesEdits bool) (pairs []Pair) {
 	sources := map[string][]model.Run{}
 	for _, run := range stored {
 		source := cmp.Or(run.Doubts.Find(model.DoubtGuessedReading).Key(), "job "+run.Workload.Job)
@@ -43,7 +44,7 @@ func Find(rows, stored []model.Run, table runtable.Account) (pairs []Pair) {
 		m.pairBy(sameSize)
 		m.pairBy(sameTime)
 		isUnchangedFile := source == table.Doubt.Key()
-		isSameFile := isUnchangedFile || slices.ContainsFunc(sources[source][0].Doubts, table.IsGuessAtFile)
+		isSameFile := isUnchangedFile || takesEdits && slices.ContainsFunc(sources[source][0].Doubts, table.IsGuessAtFile)
 		mostlyMatches := 2*len(m.pairs) > possible && (len(m.pairs) > 1 || isIdentical)
 		if !isUnchangedFile && !mostlyMatches {
 			pairs = append(pairs, slices.DeleteFunc(m.pairs, func(pair Pair) bool { return !onlyCountsGPUs(pair) })...)
