@@ -63,6 +63,13 @@ func TestSlurmDumpsGiveTheSizesAndKeepTheLayout(t *testing.T) {
 		u.hasConfigurations("1xp-t4", "2xp-t4")
 		u.adviceGets("2xp-t4", "--nodes=2 --partition=p-t4", "32 8")
 	})
+	c.user("recorded", func(_ *testing.T, u *slurmUser) {
+		u.script("#SBATCH -p p-v100 --ntasks=2", "sleep 2")
+		u.begin("run --job nightly" + submitMD).ends(0)
+		dump := u.slurm.must("sacct", "--parsable2", "--allusers", "--starttime=now-1hour", "--name="+u.name, "--format=JobID,Partition,State,Start,Elapsed,NNodes,NCPUS")
+		u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "md.txt", dump))
+		u.begin("import csv md.txt --job md").ends(0, "Imported 0 runs of 1 workload; 1 already stored")
+	})
 	c.user("tasks", func(_ *testing.T, u *slurmUser) {
 		u.dumpsJobs("#SBATCH -p p-v100 --ntasks=24", "--ntasks=6", "--ntasks=12", "")
 		u.hasConfigurations("6xp-v100-1cpu", "12xp-v100-1cpu", "24xp-v100-1cpu")

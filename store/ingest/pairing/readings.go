@@ -134,11 +134,12 @@ func (p *pairing) overlap(moves map[int]move, order []int) (confirmed []move) {
 		m, isMoved := moves[row]
 		if p.isPaired[row] || p.Own[row] != allocation.NoMatch {
 			confirmed, open = append(confirmed, open...), nil
-		} else if !isMoved {
-			break
-		} else {
-			open = append(open, m)
+			continue
 		}
+		if !isMoved {
+			break
+		}
+		open = append(open, m)
 	}
 	if p.moveTogether(open) && p.endHistory(open) {
 		return append(confirmed, open...)
