@@ -114,6 +114,7 @@ func TestFind(t *testing.T) {
 		"sweep of one day":           {at(date, 210), edited(date, larger), Table{}, ""},
 		"undated runtime":            {at(never, 210), at(never, 2100), Table{NameChecksum: 1}, "210 2100 edited"},
 		"undated size":               {at(never, 210), edited(never, larger), Table{NameChecksum: 1}, "210 210 edited"},
+		"undated, on other machines": {at(never, 210), edited(never, func(r *model.Run) { larger(r); elsewhere(r) }), Table{NameChecksum: 1}, ""},
 		"replaced undated runtime":   {at(never, 210), at(never, 2100), Table{NameChecksum: 1, Replaces: true}, "210 2100 kept_both"},
 		"undated, of another table":  {at(never, 210), at(never, 2100), Table{NameChecksum: 2}, "210 2100 kept_as_repeat"},
 		"undated, renamed table":     {at(never, 1, 2, 210), at(never, 1, 2, 2100), Table{NameChecksum: 2}, "210 2100 edited"},

@@ -1,6 +1,8 @@
 package pairing
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -69,7 +71,8 @@ func (p *pairing) pairAtOneTime(rows, runs []int) {
 		}
 	}
 	for _, run := range where(runs, func(run int) bool { return p.isFree[run] }) {
-		p.add(newRows[0], run, Retired)
+		distance := func(row int) float64 { return math.Abs(p.Rows[row].RuntimeSeconds - p.Stored[run].RuntimeSeconds) }
+		p.add(slices.MinFunc(newRows, func(a, b int) int { return cmp.Compare(distance(a), distance(b)) }), run, Retired)
 	}
 }
 
@@ -110,7 +113,7 @@ func (p *pairing) pairUndated(g *group) {
 		at := sameSize
 		if at < 0 && isThisTable[stored.TableChecksum] {
 			at = slices.IndexFunc(newRows, func(row int) bool {
-				return p.Rows[row].RuntimeSeconds == stored.RuntimeSeconds && stored.Outcome == model.OK
+				return p.mayHaveCorrectedSize(&p.Rows[row], stored)
 			})
 		}
 		switch {
@@ -125,4 +128,11 @@ func (p *pairing) pairUndated(g *group) {
 			p.add(newRows[at], run, Resized)
 		}
 	}
+}
+
+// mayHaveCorrectedSize reports whether a row has a run's runtime, and either its type of node or its count. Half as many
+// nodes of twice the size may well take as long.
+func (p *pairing) mayHaveCorrectedSize(row, run *model.Run) bool {
+	differsInOne := nodeOf(row) == nodeOf(run) || row.Configuration.ScaleOut == run.Configuration.ScaleOut
+	return row.RuntimeSeconds == run.RuntimeSeconds && run.Outcome == model.OK && (differsInOne || p.isStoredTable())
 }

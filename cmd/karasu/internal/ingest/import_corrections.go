@@ -69,7 +69,7 @@ var resolutionTexts = []struct {
 		pairing.OtherReading, "an earlier import read the same rows differently for %s:",
 		"those rows were not stored again; if they are other runs, add --keep-both; to change the runs, import the table with --replace",
 	},
-	{pairing.Edited, "the table no longer has %s, but a new row with the same size or runtime:", ""},
+	{pairing.Edited, "the table lacks %s from a file of its name, and has new rows with the same size or runtime:", ""},
 }
 
 // correction is the JSON form of a disagreement between an import and a stored run.
