@@ -57,9 +57,7 @@ def spark_runs(
             )
 
 
-def sacct_dump(
-    rng: random.Random, rows: int, jobs: int, days: int = HISTORY_DAYS
-) -> Iterator[str]:
+def sacct_dump(rng: random.Random, rows: int, jobs: int, days: int = HISTORY_DAYS) -> Iterator[str]:
     """Yield the output of sacct. Two of three jobs run on 1, 2 or 4 GPUs, and the rest on nodes."""
     yield "JobID|JobName|Partition|State|Start|Elapsed|NNodes|NCPUS|AllocTRES|DerivedExitCode"
     for row in range(rows):
