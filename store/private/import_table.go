@@ -20,6 +20,8 @@ type tableEffect struct {
 	// deleted and retired are runs that give way to their rows, and revived are rows' own runs that then count again.
 	deleted, retired []Replacement
 	revived          []string
+	// departed are the runs that the user has kept although they have left their table.
+	departed []string
 	// gone has the deleted runs by their IDs.
 	gone map[string]model.Run
 	// demoted counts the stored measurements whose rows are none.
@@ -66,7 +68,7 @@ func (d *DB) pairRows(ctx context.Context, rows []model.Run, table *pairing.Tabl
 		}
 	}
 	if table.KeepsBoth {
-		e.reviveAll(jobs)
+		e.keepAll(jobs, table)
 	}
 	isOmitted := map[int]bool{}
 	for _, pair := range pairing.Find(*table, jobs, d.sizing.catalog()) {
@@ -117,6 +119,7 @@ func (d *DB) findCandidates(ctx context.Context, name string, j *pairing.Job, is
 		j.Stored, err = d.runsAround(ctx, name, j.Rows, nil)
 		j.Stored = append(slices.DeleteFunc(j.Stored, hasOrigin), slices.DeleteFunc(withID, func(r model.Run) bool { return !hasOrigin(r) })...)
 	}
+	j.IsOfEarlierVersion = func(r *model.Run) bool { return statesEarlierVersion(*r) || precedesVersion(r, d.jobs.get(name)) }
 	j.Own = allocation.Match(j.Rows, j.Stored, d.sizing.catalog())
 	byOrigin := map[string]int{}
 	for at := range j.Stored {
@@ -164,12 +167,20 @@ func (e *tableEffect) giveWay(c Correction, j pairing.Job, own int) model.Run {
 	return c.Row
 }
 
-// reviveAll lets the rows count again that others were taken to correct.
-func (e *tableEffect) reviveAll(jobs []pairing.Job) {
+// keepAll lets the rows count again that others were taken to correct. Later imports do not ask again about the runs
+// that the table has lost.
+func (e *tableEffect) keepAll(jobs []pairing.Job, table *pairing.Table) {
 	for _, j := range jobs {
+		isListed := map[int]bool{}
 		for row, own := range j.Own {
-			if own != allocation.NoMatch && j.Stored[own].Doubts.Has(model.DoubtReplaced) && !j.Rows[row].Doubts.Has(model.DoubtReplaced) {
+			if isListed[own] = true; own != allocation.NoMatch && j.Stored[own].Doubts.Has(model.DoubtReplaced) && !j.Rows[row].Doubts.Has(model.DoubtReplaced) {
 				e.revived = append(e.revived, j.Stored[own].ID())
+			}
+		}
+		for at := range j.Stored {
+			wasInTable := table.NameChecksum != 0 && j.Stored[at].TableChecksum == table.NameChecksum
+			if fitsTransaction := len(e.departed) < amendedPerBatch; wasInTable && !isListed[at] && !table.IsPartial && fitsTransaction {
+				e.departed = append(e.departed, j.Stored[at].ID())
 			}
 		}
 	}
@@ -221,6 +232,9 @@ func (e *tableEffect) changeStanding(t *indexTxn) (err error) {
 	}
 	for _, id := range e.revived {
 		err = errors.Join(err, setRetired(t, id, false))
+	}
+	for _, id := range e.departed { // the complement stands for a table of another name
+		err = errors.Join(err, amendRun(t, id, func(r *model.Run) { r.TableChecksum = ^r.TableChecksum }))
 	}
 	return err
 }

@@ -35,12 +35,16 @@ func IsShared(r *model.Run, version *karasuv1.StoredVersion) bool {
 	return isMarked
 }
 
+// precedesVersion reports whether a job's record places a run before a version.
+func precedesVersion(r *model.Run, record *karasuv1.StoredJob) bool {
+	return slices.ContainsFunc(record.GetVersions(), func(v *karasuv1.StoredVersion) bool {
+		return hasLabelsOf(v.GetWorkload(), r.Workload) && Precedes(r, v)
+	})
+}
+
 // withoutVersionMark removes an export's mark from a run that its job's record already places before a version.
 func withoutVersionMark(r model.Run, record *karasuv1.StoredJob) model.Run {
-	follows := func(v *karasuv1.StoredVersion) bool {
-		return hasLabelsOf(v.GetWorkload(), r.Workload) && Precedes(&r, v)
-	}
-	if statesEarlierVersion(r) && slices.ContainsFunc(record.GetVersions(), follows) {
+	if statesEarlierVersion(r) && precedesVersion(&r, record) {
 		r.Doubts = r.Doubts.Without(model.DoubtEarlierVersion)
 	}
 	return r

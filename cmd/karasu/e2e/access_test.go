@@ -83,8 +83,8 @@ func TestAPIOverTLSWithScopedTokens(t *testing.T) {
 		t.Errorf("without the CA: %s", errs)
 	}
 
-	// The report token was denied the export, and the import's check for corrections.
-	for host, want := range map[string]string{"localhost": `karasu_requests_total{code="permission_denied",procedure="ListRuns"} 2`, "other.example": "unexpected Host"} {
+	// The report token was denied the export.
+	for host, want := range map[string]string{"localhost": `karasu_requests_total{code="permission_denied",procedure="ListRuns"} 1`, "other.example": "unexpected Host"} {
 		req, _ := http.NewRequest(http.MethodGet, "http://"+address("metrics")+"/metrics", nil)
 		req.Host = host
 		res, err := http.DefaultClient.Do(req)

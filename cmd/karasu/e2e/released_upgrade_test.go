@@ -71,7 +71,7 @@ func testDuplicatedRow(t *testing.T, r release, o *organisation) {
 		importRow(",outcome", ",failed")
 	}, o)
 	o.start()
-	if out := importRow(",verdict", ",failed"); !strings.Contains(out, "kept_duplicate") {
+	if out := importRow(",verdict", ",failed"); !strings.Contains(out, "kept_as_repeat") {
 		t.Errorf("the duplicate is not named: %s", out)
 	}
 	importRow(",verdict", ",failed", "--ignore", "verdict", "--replace")

@@ -33,7 +33,7 @@ func TestANewcomerCanAddAMachineType(t *testing.T) {
 	writeFile(t, p.home, "other.csv", header+"lab,wide,24,96\n")
 	message := p.types(line+"wide --catalog "+filepath.Join(p.home, "other.csv"), table, 2, "the daemon does not use --catalog")
 	p.types(suggestedAddition(t, message), "", 0)
-	p.types(line+"wide", table, 0, "Imported 2 runs")
+	p.types(line+"wide", "nodes,runtime_s\n1,560\n2,300\n", 0, "Imported 2 runs")
 }
 
 func TestANewcomerCanListTheSizesOfAnOwnCluster(t *testing.T) {

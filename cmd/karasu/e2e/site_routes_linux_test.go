@@ -249,7 +249,8 @@ func TestUsersRequestsHaveKnownReferences(t *testing.T) {
 	translated := "Run.origin Execution.origin GetExecutionRequest.origin GetExecutionRequest.run_id ListRunsRequest.id RunMetrics.run_id " +
 		"DeleteRunsRequest.ids Replacement.ids ListDoubtsRequest.jobs RunAllocation.run_id"
 	selectNothing := "Run.id Execution.application_id Executor.id BeginRunRequest.run_id ClaimTrialRequest.trial_id LoggedTrial.id " +
-		"BeginRunRequest.glue_job ImportExecutionsRequest.import_id RunAllocation.job_id InterruptedAttempt.job_id"
+		"BeginRunRequest.glue_job ImportExecutionsRequest.import_id RunAllocation.job_id InterruptedAttempt.job_id " +
+		"Run.slurm_job_id ResourceUsage.job_id"
 	known, isReference := strings.Fields(translated+" "+selectNothing), regexp.MustCompile(`(^|_)(job|id|origin)s?$`)
 	var check func(m protoreflect.MessageDescriptor)
 	check = func(m protoreflect.MessageDescriptor) {

@@ -74,6 +74,8 @@ type Job struct {
 	Rows, Stored []model.Run
 	// Own has the position of each row's own run, or [allocation.NoMatch].
 	Own []int
+	// IsOfEarlierVersion may be nil if the job has one version.
+	IsOfEarlierVersion func(*model.Run) bool
 }
 
 // Pair is a stored run and a row that disagrees with it, by their positions.

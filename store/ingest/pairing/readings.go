@@ -37,16 +37,16 @@ func (p *pairing) pairSameResults() {
 		}
 		for _, row := range g.rows {
 			at := slices.IndexFunc(g.runs, func(run int) bool {
-				// Beside a stored row, the run is a second reading of it or the user has kept both.
-				isOpen := p.isFree[run] && (p.Own[row] == allocation.NoMatch || p.counts(run) && p.isNew(row) || p.mayBeDuplicate(row, run))
-				return isOpen && p.haveSameSize(row, run) && agree(&p.Stored[run], &p.Rows[row])
+				return p.isFree[run] && p.haveSameSize(row, run) && agree(&p.Stored[run], &p.Rows[row])
 			})
 			switch {
 			case at < 0:
-			case p.Own[row] != allocation.NoMatch && p.isNew(row): // it undoes a correction
-				p.add(row, g.runs[at], Retired)
-			default:
+			case p.Own[row] == allocation.NoMatch, p.mayBeDuplicate(row, g.runs[at]):
 				p.addReading(row, g.runs[at])
+			case p.isNew(row): // it undoes a correction
+				p.add(row, g.runs[at], Retired)
+			default: // an earlier import has stored the row twice, or the user has kept both
+				p.add(row, g.runs[at], Repeated)
 			}
 		}
 	}

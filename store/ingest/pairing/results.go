@@ -109,16 +109,17 @@ func (p *pairing) pairUndated(g *group) {
 	isLeftToReview := p.IsReviewed && len(newRows) >= minSweepRows
 	for _, run := range where(g.runs, p.counts) {
 		stored := &p.Stored[run]
+		hasLeftTable := isThisTable[stored.TableChecksum] && (p.IsOfEarlierVersion == nil || !p.IsOfEarlierVersion(stored))
 		sameSize := slices.IndexFunc(newRows, func(row int) bool { return p.haveSameSize(row, run) })
 		at := sameSize
-		if at < 0 && isThisTable[stored.TableChecksum] {
+		if at < 0 && hasLeftTable {
 			at = slices.IndexFunc(newRows, func(row int) bool {
 				return p.mayHaveCorrectedSize(&p.Rows[row], stored)
 			})
 		}
 		switch {
 		case at < 0:
-		case !isThisTable[stored.TableChecksum], p.Replaces && isLeftToReview && sameSize >= 0:
+		case !hasLeftTable, p.Replaces && isLeftToReview && sameSize >= 0:
 			p.add(newRows[at], run, Repeated)
 		case !p.Replaces:
 			p.add(newRows[at], run, Edited)
