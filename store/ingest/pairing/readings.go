@@ -45,7 +45,7 @@ func (p *pairing) pairSameResults() {
 				p.addReading(row, g.runs[at])
 			case p.isNew(row): // it undoes a correction
 				p.add(row, g.runs[at], Retired)
-			default: // an earlier import has stored the row twice, or the user has kept both
+			case agreeWhereStated(&p.Stored[g.runs[at]], &p.Rows[row]): // it was stored twice, or the user has kept both
 				p.add(row, g.runs[at], Repeated)
 			}
 		}
