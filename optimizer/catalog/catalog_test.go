@@ -46,7 +46,7 @@ func TestLookup(t *testing.T) {
 		{"azure", "Standard_E8pds_v6", 8, 64, 0.468},
 		{"azure", "Standard_E32pds_v5", 32, 208, 1.843},
 		{"azure", "Standard_ND96asr_v4", 96, 900, 27.197},
-		{"gcp", "h4d-standard-192", 192, 720, 0},
+		{"gcp", "h4d-standard-192", 192, 720, 7.85376},
 		{"gcp", "n2-standard-8", 8, 32, 0.388472},
 		{"dataproc", "n1-highmem-16", 16, 104, 0.946424},
 	} {

@@ -89,3 +89,13 @@ func TestGlueIsPricedByVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestBareMetalCostsAsMuchAsItsVirtualTwin(t *testing.T) {
+	for metal, twin := range map[string]string{"m5.metal": "m5.24xlarge", "c6i.metal": "c6i.32xlarge", "r7i.metal-24xl": "r7i.24xlarge"} {
+		a, _ := Builtin().Lookup("aws-ec2", metal)
+		b, _ := Builtin().Lookup("aws-ec2", twin)
+		if a.USDPerHour == 0 || a.USDPerHour != b.USDPerHour {
+			t.Errorf("%s costs $%g, and %s $%g", metal, a.USDPerHour, twin, b.USDPerHour)
+		}
+	}
+}

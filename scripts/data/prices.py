@@ -14,7 +14,7 @@ AWS_REGION, GCP_REGION, AZURE_REGION = "us-east-1", "us-central1", "eastus"
 def machine_types(files: Files, _: Sequence[str]) -> bytes:
     """Join AWS machine types with their prices and power estimates, and append GCP's types."""
     pricing, coefficients, emr, dataproc = (content for _path, content in files)
-    prices = _karpenter_prices(pricing, AWS_REGION)
+    prices = karpenter_prices(pricing, AWS_REGION)
     date = re.findall(r"generated at ([\d-]+)", pricing.decode())[0]
     aws, power = _resources(emr), {}
     for row in read_csv(coefficients):
@@ -46,7 +46,7 @@ def _resources(catalog: bytes) -> dict[str, tuple[int, float]]:
     }
 
 
-def _karpenter_prices(source: bytes, region: str) -> dict[str, float]:
+def karpenter_prices(source: bytes, region: str) -> dict[str, float]:
     """Read one region's USD per hour from Karpenter's generated Go map."""
     entries = source.decode().partition(f'"{region}"')[2].partition("}")[0]
     return {name: float(price) for name, price in re.findall(r'"([\w.-]+)": +([\d.]+)', entries)}
@@ -64,7 +64,7 @@ def grid_intensity(files: Files, clouds: Sequence[str]) -> bytes:
 
 def azure(files: Files, _: Sequence[str]) -> bytes:
     """List the on-demand prices of Azure's Standard tier."""
-    prices = _karpenter_prices(next(files)[1], AZURE_REGION)
+    prices = karpenter_prices(next(files)[1], AZURE_REGION)
     rows = [(name, usd) for name, usd in prices.items() if usd and name.startswith("Standard_")]
     return write_csv("machine_type,usd_per_hour", sorted(rows))
 

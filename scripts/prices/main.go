@@ -1,11 +1,9 @@
-// Command prices writes the built-in GCP and Azure prices of optimizer/catalog.
+// Command prices prints the built-in GCP and Azure prices of optimizer/catalog. refresh.py calls it.
 //
-//	go run ./scripts/prices GCP.csv AZURE.csv AZURE-DATE > optimizer/catalog/prices.csv
+//	go run ./scripts/prices GCP.csv AZURE.csv AZURE-DATE
 //
 // GCP.csv has the columns of the output. AZURE.csv has machine_type and usd_per_hour;
 // vCPUs and memory are derived from the name, and sizes where that is unsafe are omitted.
-// The built-in table is based on gcp_catalog.csv and azure_prices.csv (2026-06-18), which
-// `make data` writes to measurements/prices.
 package main
 
 import (
@@ -20,14 +18,9 @@ import (
 	"strings"
 )
 
-const attribution = `# On-demand Linux prices in USD per node-hour. Written by scripts/prices; do not edit.
-# GCP us-central1: Cyclenerd/google-cloud-pricing-cost-calculator fd66b26, Apache-2.0.
-# Azure eastus: Azure/karpenter-provider-azure 352646f, Apache-2.0; vCPUs and memory derived from the names, Windows licences deducted.
-`
-
 func main() {
 	if len(os.Args) != 4 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./scripts/prices GCP.csv AZURE.csv AZURE-DATE > optimizer/catalog/prices.csv")
+		fmt.Fprintln(os.Stderr, "usage: go run ./scripts/prices GCP.csv AZURE.csv AZURE-DATE")
 		os.Exit(2)
 	}
 	if err := run(os.Stdout, os.Args[1], os.Args[2], os.Args[3]); err != nil {
@@ -60,9 +53,6 @@ func run(out io.Writer, gcpFile, azureFile, azureDate string) error {
 	}
 	for _, s := range withoutLicences(sizes) {
 		table = append(table, []string{"azure", s.name, strconv.Itoa(s.vcpus), fmt.Sprint(s.gib), fmt.Sprint(s.usdPerHour), azureDate})
-	}
-	if _, err := io.WriteString(out, attribution); err != nil {
-		return err
 	}
 	return csv.NewWriter(out).WriteAll(table)
 }
