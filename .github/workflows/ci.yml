@@ -24,7 +24,7 @@ jobs:
     env:
       DEBIAN_FRONTEND: noninteractive
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # make compat builds the latest release
           persist-credentials: false
@@ -39,7 +39,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - uses: mamba-org/setup-micromamba@v3
