@@ -5,26 +5,23 @@ from __future__ import annotations
 # Errors are often wrapped. The limit guards against a cycle of causes.
 MAX_CAUSES = 10
 
-# PyTorch raises a plain RuntimeError if CUDA or one of its libraries fails to allocate GPU memory.
-GPU_MEMORY_MESSAGES = (
-    "CUDA out of memory",
-    "CUDA error: out of memory",
-    "CUBLAS_STATUS_ALLOC_FAILED",
-    "CUDNN_STATUS_ALLOC_FAILED",
-)
+# How PyTorch, JAX and their libraries word a failed allocation, for any vendor's GPUs.
+ALLOCATION_FAILURES = ("out of memory", "alloc_failed")
 
 
-def memory_event(error: BaseException | None) -> str | None:
+def memory_event(error: BaseException | None, *, has_gpus: bool) -> str | None:
     """Return the daemon's event for an error: "gpu-oom", "oom", or None if memory sufficed."""
     for _ in range(MAX_CAUSES):
         if error is None:
             break
-        # PyTorch raises RuntimeError or a subclass of it for both kinds of memory.
-        text = str(error) if isinstance(error, RuntimeError) else ""
-        if isinstance(error, MemoryError) or "DefaultCPUAllocator" in text:
-            return "oom"
-        names_gpu_memory = any(message in text for message in GPU_MEMORY_MESSAGES)
-        if type(error).__name__ == "OutOfMemoryError" or names_gpu_memory:
+        # PyTorch and CuPy use this name only for a device. CuPy's class is a MemoryError.
+        if type(error).__name__ == "OutOfMemoryError":
             return "gpu-oom"
+        text = str(error).lower() if isinstance(error, RuntimeError) else ""
+        if isinstance(error, MemoryError) or "defaultcpuallocator" in text:
+            return "oom"
+        if any(words in text for words in ALLOCATION_FAILURES):
+            # JAX has one message for all devices, including the CPU.
+            return "gpu-oom" if has_gpus or "resource_exhausted" not in text else "oom"
         error = error.__cause__
     return None

@@ -39,9 +39,7 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
         with tolerate("training is not reported"):
             if not state.is_world_process_zero:
                 return
-            # After a resume, the state has the checkpoint's batch, which the loader may not use.
-            batch = getattr(train_dataloader, "total_batch_size", None)
-            batch = batch or args.train_batch_size * args.world_size
+            batch = _samples_per_pass(args, train_dataloader)
             accumulation = args.gradient_accumulation_steps
             # Without a launcher, one process drives all of its node's GPUs.
             devices = args.world_size * max(args.n_gpu, 1)
@@ -72,6 +70,22 @@ class KarasuCallback(FixedSizeCallback, TrainerCallback):
         if self._hook is not None:
             self._hook.remove()
             self._hook = None
+
+
+def _samples_per_pass(args: TrainingArguments, loader: Any) -> int:
+    """Return the samples that all processes together consume in one forward pass.
+
+    The loader decides, because a resume or auto_find_batch_size may override the arguments. Its
+    total_batch_size is of no use, since that counts one process for an undispatched stream.
+    """
+    sampler = getattr(loader, "batch_sampler", None)
+    wrapped: list[Any] = [getattr(loader, "dataset", None), sampler]  # Accelerate shards one.
+    for shard in wrapped:
+        if hasattr(shard, "num_processes") and (batch := getattr(shard, "batch_size", None)):
+            return int(batch * (1 if shard.split_batches else shard.num_processes))
+    # batch_rebalance has batches of varying size, whose mean is that of the arguments.
+    batch = getattr(sampler, "batch_size", None) or args.train_batch_size
+    return int(batch * (1 if getattr(loader, "split_batches", False) else args.world_size))
 
 
 def _is_sharded(args: TrainingArguments) -> bool:
