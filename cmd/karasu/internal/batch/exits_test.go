@@ -81,6 +81,8 @@ func TestExitsOfTheScript(t *testing.T) {
 		"$EBROOTGROMACS/bin/gmx mdrun >/dev/null": false,
 		"echo $((N / 2)) wait... $PWD/out":        false,
 		"WORKDIR=run; mkdir $WORKDIR":             false,
+		"cp out.dat /dev/shm/out.dat":             true,
+		"echo failed >/dev/stderr":                false,
 		"/usr/bin/time srun ./solver in/a.dat":    false,
 		"srun @/bin/solver; ~/bin/solver":         false,
 		"PATH=/usr/bin:/bin; ls":                  false,

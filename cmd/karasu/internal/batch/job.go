@@ -150,7 +150,7 @@ func (j *Job) addFile(path string) {
 	if isKnown || j.Unread != "" || notSettings.MatchString(path) {
 		return
 	}
-	if isUsersOwn := j.contains(path) || isUserPath(path) && isWritable(path); !isUsersOwn {
+	if isUsersOwn := j.contains(path) || filepath.IsAbs(path) && !isBelow(path, systemFolders...) && isWritable(path); !isUsersOwn {
 		return
 	}
 	switch text, isText := readText(path); {

@@ -137,9 +137,23 @@ func (j *Job) resolve(path string) string {
 // contains reports whether a resolved path is the job's folder or lies within it.
 func (j *Job) contains(path string) bool { return !filepath.IsAbs(j.nameOf(path)) }
 
-// systemFolders have programs and devices, and no results.
+// systemFolders mostly have programs and devices.
 var systemFolders = []string{"/bin/", "/dev/", "/etc/", "/opt/", "/proc/", "/sys/", "/usr/"}
 
+func isBelow(path string, folders ...string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(path+"/", folder) })
+}
+
+// isUserPath reports whether an absolute path may hold results. In a system folder, that takes a writable file or
+// folder that is neither a program nor a folder of those, or a new name in a writable folder.
 func isUserPath(text string) bool {
-	return strings.HasPrefix(text, "/") && !slices.ContainsFunc(systemFolders, func(folder string) bool { return strings.HasPrefix(text+"/", folder) })
+	switch {
+	case !isBelow(text, systemFolders...), isBelow(text, "/dev/shm/"):
+		return strings.HasPrefix(text, "/")
+	case isBelow(text, "/dev/", "/proc/", "/sys/"):
+		return false
+	}
+	holdsPrograms := slices.Contains([]string{"bin", "sbin"}, filepath.Base(text))
+	isNew := !exists(text) && isWritable(filepath.Dir(text))
+	return !holdsPrograms && (isNew || isWritable(text) && CanBeHarmed(text))
 }
