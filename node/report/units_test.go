@@ -11,7 +11,7 @@ func TestSeconds(t *testing.T) {
 		want string
 	}{
 		{0, "-"}, {0.0123, "12.3ms"}, {0.9, "900ms"}, {1, "1s"}, {45.24, "45.2s"}, {59.94, "59.9s"}, {59.97, "1m0s"},
-		{800, "13m20s"}, {799.6, "13m20s"}, {7200, "2h0m0s"}, {4e6, "46d"}, {5274787289, "167y"}, {1e12, "3.17e+04y"},
+		{800, "13m20s"}, {799.6, "13m20s"}, {7200, "2h0m0s"}, {1534419, "17d18h"}, {4e6, "46d"}, {5274787289, "167y"}, {1e12, "3.17e+04y"},
 	} {
 		if got := Seconds(tt.in); got != tt.want {
 			t.Errorf("seconds(%g) = %q, want %q", tt.in, got, tt.want)
@@ -34,6 +34,7 @@ func TestDollars(t *testing.T) {
 
 func TestOtherUnits(t *testing.T) {
 	for _, tt := range []struct{ got, want string }{
+		{Target(360001), "100h0m1s"}, {Target(5 * 24 * 3600), "5d0h"},
 		{Energy(92.61), "92.6 Wh"}, {Energy(1523), "1.52 kWh"},
 		{Size(0), "-"}, {Size(20e9), "20 GB"}, {Size(math.NaN()), "-"}, {Size(math.Inf(1)), "-"},
 		{Percent(0), "0%"}, {Percent(.004), "<1%"}, {Percent(.384), "38%"}, {Percent(1), "100%"}, {Percent(.997), ">99%"}, {Percent(.99), "99%"},

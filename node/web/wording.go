@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -45,11 +46,16 @@ func prose(text string) string {
 	return strings.Join(words, " ")
 }
 
+var terminalDays = regexp.MustCompile(`^(\d+)d(\d+)h$`)
+
 // readable rewrites a word if it is a size or a duration.
 func readable(word string) string {
 	if m := terminalSize.FindStringSubmatch(word); m != nil {
 		n, _ := strconv.ParseUint(m[1], 10, 32) // it has at most seven digits
 		return sizeOf(m[2], uint32(n))
+	}
+	if terminalDays.MatchString(word) {
+		return strings.TrimSuffix(terminalDays.ReplaceAllString(word, "$1 d $2 h"), " 0 h")
 	}
 	m := terminalDuration.FindStringSubmatch(word)
 	if m == nil || !strings.HasSuffix(word, "s") {

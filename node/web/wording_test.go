@@ -30,7 +30,11 @@ func formWith(text string) *form { return &form{values: url.Values{"f": {text}}}
 func TestAFormAcceptsTheDurationsThatThePagesWrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seconds := float64(rapid.IntRange(1, 900*3600).Draw(t, "seconds"))
-		if f := formWith(duration(seconds)); f.seconds("f") != seconds {
+		want := seconds
+		if isInDays := seconds >= 100*3600; isInDays {
+			want = 3600 * math.Round(seconds/3600)
+		}
+		if f := formWith(duration(seconds)); f.seconds("f") != want {
 			t.Fatalf("%g seconds are written %q, and read as %g", seconds, duration(seconds), f.seconds("f"))
 		}
 	})

@@ -48,3 +48,14 @@ func TestAStudyMarksOnlyAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestAStudysPictureEndsAtItsLargestMeasuredOrAdvisedSize(t *testing.T) {
+	s := studyOn("batch").GetScaling()
+	s.Points = append(s.Points, &karasuv1.ScalingSize{Nodes: 4}, &karasuv1.ScalingSize{Nodes: 8})
+	for advised, want := range map[uint32]int{1: 2, 2: 2, 4: 3, 8: 4} {
+		s.ChosenNodes = advised
+		if got := len(withoutFarForecasts(s).GetPoints()); got != want {
+			t.Errorf("with %d nodes advised, it has %d sizes, want %d", advised, got, want)
+		}
+	}
+}

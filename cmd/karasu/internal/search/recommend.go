@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"cmp"
+	"errors"
 
 	"connectrpc.com/connect"
 
@@ -24,6 +25,7 @@ type RecommendCmd struct {
 	SVG        string `name:"svg" help:"Plot the Pareto front of several objectives, or speed-up and efficiency, to this file." placeholder:"FILE" type:"path"`
 	Format     string `help:"Print settings for a platform: ${enum}." enum:"text,spark-conf,emr,databricks,dataproc,spark-operator,env,emr-serverless,glue,sbatch" default:"text"`
 	Definition string `help:"Print this JSON or YAML definition with the recommended size. Needs --format." placeholder:"FILE"`
+	csvFlag
 	cmdutil.JSONFlag
 }
 
@@ -89,7 +91,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 		return err
 	}
 	a.NotePrices(report.Answered(settings, res.Msg), report.Suggesting(res.Msg).GetPredictions()...)
-	if err := c.writeSVG(a, w, res.Msg); err != nil {
+	if err := errors.Join(c.writeSVG(a, w, res.Msg), c.writeCSV(res.Msg.GetScaling())); err != nil {
 		return err
 	}
 	if c.Format != "text" {

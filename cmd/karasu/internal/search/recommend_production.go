@@ -95,7 +95,7 @@ func (c RecommendCmd) adviseOnRequest(a *cmdutil.App, refusal error) error {
 		return refusal
 	}
 	advice := report.Clean(tuning.GetRequest().GetText())
-	if expectsSize := c.JSON || c.Format != "text" || c.SVG != ""; expectsSize {
+	if expectsSize := c.JSON || c.Format != "text" || c.SVG != "" || c.CSV != ""; expectsSize {
 		a.Note("%s", advice)
 		return cmdutil.Usagef("job %q has run only without a size, so none can be recommended; karasu tune status --json has the advice on its request", c.Job)
 	}
