@@ -226,7 +226,7 @@ func TestAComputeBoundJobTakesNoLargeStepOnceItHasFailed(t *testing.T) {
 		}
 	}
 	f.produce(t, runOn(8, 0, 0), 4, job)
-	if reason := f.analysis(t, "new").GetAdvice().GetReason().GetText(); !strings.Contains(reason, "The closest size, 8,") {
+	if reason := f.analysis(t, "new").GetAdvice().GetReason().GetText(); !strings.Contains(reason, "The closest size has 8 workers,") {
 		t.Errorf("after %v: %s", tried, reason)
 	}
 }

@@ -126,7 +126,7 @@ var findingTexts = map[FindingKind]string{
 
 	FindingCheapest:        "This is the cheapest size whose median runtime is 90% likely to stay within the default slowdown limit ({time}). Single runs vary more; set a deadline with --target.",
 	FindingDeadline:        "No clearly cheaper allowed size is likely enough to meet the target of {target}; the current size may take {time}.",
-	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {target}. The closest size, {count}, may take {time}.",
+	FindingDeadlineUnmet:   "No allowed size is likely enough to meet the target of {target}. The closest size has {workers}, and may take {time}.",
 	FindingNoSaving:        "No other size is expected to save more than {share} and finish within {time}.",
 	FindingStudied:         "It is the result of the job's search: the largest size with a parallel efficiency of at least {share}.",
 	FindingOpenStudy:       "The job's study has not finished, so a larger size may also have a parallel efficiency of at least {share}. karasu search next names the size to try.",

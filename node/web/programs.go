@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"connectrpc.com/connect"
+
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -69,5 +71,8 @@ func (s *site) updateIgnored(ctx context.Context, r request) (next string, err e
 	_, err = call(ctx, s.evidence.Ignore, &karasuv1.IgnoreRequest{
 		Organisation: f.text("organisation"), Workload: f.text("workload"), User: f.text("user"), Undo: do == "undo",
 	})
+	if isAlreadyUndone := do == "undo" && connect.CodeOf(err) == connect.CodeInvalidArgument; isAlreadyUndone { // as in another tab
+		return next, nil
+	}
 	return next, err
 }

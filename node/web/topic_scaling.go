@@ -17,7 +17,7 @@ func (*topicView) ScalingCharts(p *karasuv1.PooledProgram) []*chart.Chart {
 		return nil
 	}
 	speedUp := &chart.Chart{Title: "Speed-up of " + p.GetName(), XLabel: "Total vCPUs", X: chart.Count, Y: chart.Number, Log: true}
-	efficiency := &chart.Chart{Title: "Parallel efficiency of " + p.GetName() + " in percent", XLabel: "Total vCPUs", X: chart.Count, Y: chart.Number}
+	efficiency := &chart.Chart{Title: "Parallel efficiency of " + p.GetName() + " in percent", XLabel: "Total vCPUs", X: chart.Count, Y: chart.Number, LogX: true}
 	smallest := p.GetCurve()[0].GetVcpus()
 	add := func(name string, mark chart.Mark, colour chart.Colour, speedUps []chart.Point) {
 		speedUp.Add(name, mark, colour, speedUps...)

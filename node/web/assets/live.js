@@ -32,7 +32,7 @@ function patch(node, next) {
     if (name !== "open" && !next.hasAttribute(name)) node.removeAttribute(name);
   }
   for (const { name, value } of next.attributes) {
-    if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+    if (name !== "open" && node.getAttribute(name) !== value) node.setAttribute(name, value);
   }
   patchChildren(node, next);
 }

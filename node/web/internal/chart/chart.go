@@ -56,9 +56,9 @@ type Series struct {
 type Chart struct {
 	Title, XLabel string
 	X, Y          Unit
-	// Log makes both axes logarithmic, if all values are positive.
-	Log    bool
-	Series []Series
+	// Log makes both axes logarithmic, and LogX only that one, if all values are positive.
+	Log, LogX bool
+	Series    []Series
 }
 
 // Add draws a series on top of the others. One without points is ignored.
@@ -87,9 +87,13 @@ func (c *Chart) SVG() (template.HTML, error) {
 		return "", fmt.Errorf("chart %q has no finite range", c.Title)
 	}
 	isLog := c.Log && x.low > 0 && y.low > 0
-	if isLog {
+	isLogX := isLog || c.LogX && x.low > 0
+	switch {
+	case isLog:
 		x, y = x.padLog(), y.padLog()
-	} else {
+	case isLogX:
+		x, y = x.padLog(), c.Y.roundUp(c.Y.pad(y))
+	default:
 		x, y = c.X.pad(x), c.Y.roundUp(c.Y.pad(y))
 	}
 	tall := vg.Length(height)
@@ -104,8 +108,10 @@ func (c *Chart) SVG() (template.HTML, error) {
 	}
 	c.X.configure(&p.X, x, out)
 	c.Y.configure(&p.Y, y, out)
-	if isLog {
+	if isLogX {
 		c.X.makeLog(&p.X)
+	}
+	if isLog {
 		c.Y.makeLog(&p.Y)
 	}
 	area := draw.Crop(draw.NewCanvas(out, width, tall), 0, -8, 0, -4)
