@@ -30,6 +30,12 @@ type Column struct {
 	Doc      string
 }
 
+// IsBookkeeping reports whether a column only carries what an export knows of a run.
+func (c Column) IsBookkeeping() bool {
+	prefix, _, _ := strings.Cut(c.Name, "_")
+	return slices.Contains([]string{"run", "search", "auto", "execution"}, prefix) || strings.HasPrefix(c.Name, "job_")
+}
+
 // Columns returns the documented columns.
 func Columns() []Column {
 	//nolint:prealloc // a list to be read

@@ -30,7 +30,7 @@ type InitCmd struct {
 	Local      bool          `help:"Disable peer discovery (mDNS and DHT); connect only to --bootstrap peers."`
 	Share      report.Policy `help:"Choose what to publish: off, summaries, models or both. Default: both." words:"off,summaries,models,both" placeholder:"POLICY"`
 	AllMethods bool          `name:"share-all-methods" help:"Also publish the records for predict, checkpoint and elastic, which reveal runtimes in seconds, sizes and numeric arguments."`
-	Predictors bool          `name:"share-predictors" help:"Like --share-all-methods, but without Bellamy networks and training speeds."`
+	Predictors bool          `name:"share-predictors" hidden:"" help:"Like --share-all-methods, but without Bellamy networks and training speeds."`
 	IfMissing  bool          `help:"Succeed without changes if the home already exists, as an init container needs."`
 	JSON       bool          `name:"json" help:"Print JSON: the peer id, the paths and the methods that are shared."`
 }

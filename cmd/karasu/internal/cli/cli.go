@@ -131,7 +131,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	if slices.Equal(args, []string{"--version"}) { // as many programs have it
 		args = []string{"version"}
 	}
-	command, err := parser.Parse(joinNegative(args))
+	command, err := parser.Parse(joinNegative(withReader(parser.Model.Node, args)))
 	if isGroup(err, args) {
 		command, err = parser.Parse(append(args, "--help"))
 	}
@@ -195,10 +195,7 @@ func isGroup(err error, args []string) bool {
 // otherCommands returns a pattern for the fields of the commands that args do not select, or
 // none if in doubt. Building all commands takes a third of a short command's time.
 func otherCommands(args []string) []string {
-	for len(args) > 2 && slices.Contains([]string{"--home", "--api", "--token-file", "--ca-file"}, args[0]) {
-		args = args[2:]
-	}
-	if len(args) == 0 || args[0] == "help" {
+	if args = withoutGlobalFlags(args); len(args) == 0 || args[0] == "help" {
 		return nil
 	}
 	var others []string
@@ -214,6 +211,14 @@ func otherCommands(args []string) []string {
 		return nil
 	}
 	return []string{`^cli\.(` + strings.Join(others, "|") + `)$`}
+}
+
+// withoutGlobalFlags skips those at the beginning of some arguments.
+func withoutGlobalFlags(args []string) []string {
+	for len(args) > 2 && slices.Contains([]string{"--home", "--api", "--token-file", "--ca-file"}, args[0]) {
+		args = args[2:]
+	}
+	return args
 }
 
 func newParser(c *cli, stdout, stderr io.Writer, ignored ...string) (*kong.Kong, error) {

@@ -14,9 +14,9 @@ var firstPage = []struct {
 	heading  string
 	commands []string
 }{
-	{"Start here; these need no set-up", []string{"recommend", "search", "analyze", "import", "demo"}},
-	{"Use a job's history", []string{"jobs", "ui", "run", "predict", "checkpoint", "elastic"}},
-	{"Learn from other organisations", []string{"join", "share", "leave"}},
+	{"Start here; these need no set-up", []string{"search", "recommend", "analyze", "import", "demo"}},
+	{"Use a job's history", []string{"jobs", "ui", "run", "tune", "predict", "elastic"}},
+	{"Learn from other organisations", []string{"invite", "join", "share"}},
 	{"Set up and check a home", []string{"init", "daemon", "status", "doctor"}},
 }
 

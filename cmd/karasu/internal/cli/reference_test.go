@@ -103,7 +103,9 @@ func TestReference(t *testing.T) {
 	}
 	page.WriteString(conventions())
 	for _, command := range root.Leaves(true) {
-		page.WriteString(commandSection(command, describedBy))
+		if name := commandName(command); !strings.HasPrefix(name, "bench ") && name != "elastic simulate" { // these serve the benchmarks
+			page.WriteString(commandSection(command, describedBy))
+		}
 	}
 	const file = repository + "/docs/reference/cli.md"
 	if os.Getenv("KARASU_UPDATE") != "" {

@@ -92,7 +92,7 @@ type SettingsFlags struct {
 	Solo         bool       `help:"Ignore all other jobs, both peers' and your own."`
 	Seed         uint64     `help:"Random seed." placeholder:"N"`
 	MachineTypes []string   `help:"Candidate machine types, such as m4.large,m4.xlarge. Default: the job's and common ones." placeholder:"NAMES"`
-	Nodes        NodeCounts `help:"Numbers of nodes, or of ranks for {ranks}, such as 4,8,16 or 2-20. Default: 2 to 32, and sizes around the job's." placeholder:"NODES"`
+	Nodes        NodeCounts `help:"Numbers of nodes, or of ranks for {ranks}, such as 4,8,16 or 2-20. Default: 2 to 32, and sizes around the job's; ranks start within this machine's cores." placeholder:"NODES"`
 	Configs      string     `help:"Exactly these candidates: a list such as 4xm4.large,8xm4.large, or a file with one per line (- is standard input)." placeholder:"LIST|FILE"`
 }
 

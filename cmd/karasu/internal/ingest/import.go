@@ -24,6 +24,11 @@ type ImportCmd struct {
 	Utilisation importUtilisationCmd `cmd:"" help:"Attach node utilisation to stored runs."`
 }
 
+// Help implements kong's interface for examples.
+func (ImportCmd) Help() string {
+	return "A table's extension chooses its reader, as in karasu import runs.csv. Standard input and folders need the command."
+}
+
 type importCSVCmd struct{ importTable }
 
 type importJSONLCmd struct{ importTable }
@@ -74,7 +79,9 @@ type importTable struct {
 func (importCSVCmd) Help() string {
 	var columns strings.Builder
 	for _, c := range runtable.Columns() {
-		fmt.Fprintf(&columns, "  %-16s %s\n", c.Name, c.Doc)
+		if !c.IsBookkeeping() {
+			fmt.Fprintf(&columns, "  %-16s %s\n", c.Name, c.Doc)
+		}
 	}
 	return `A table needs only a size and a time. Karasu then guesses which columns hold them and which
 separate series, names the job after the file, and prints this reading. Its runs stay private
@@ -90,11 +97,11 @@ publication if its curve is doubtful, or if an unused column shows that its rows
 Columns (common other names, such as "status" or "Runtime (min)", are recognised):
 
 ` + columns.String() + `
-The separator, title rows and compression (gzip, zstd, bzip2) are detected.
+Further columns that karasu export writes are read too. The separator, title rows and compression (gzip, zstd, bzip2) are detected.
 
 Examples:
 
-  karasu import csv runs.csv
+  karasu import runs.csv
   karasu import csv bench.csv --size p=ranks --time wall=ms --series solver
   karasu import csv 2025/*.tsv.gz
   karasu import csv history.csv --map secs=runtime_s --infrastructure aws-emr --framework spark
