@@ -28,30 +28,21 @@ func inTerminal(t *testing.T) (path string, read func() string) {
 	}
 }
 
-// TestManualInTerminal runs the first pages that a user reads as that user sees them.
+// TestManualInTerminal runs the tutorial as a user sees it.
 func TestManualInTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
 	}
 	t.Parallel()
-	t.Run("README.md", func(t *testing.T) {
-		t.Parallel()
-		const maxJoinLines = 20
-		s := sessionOf(t, "README.md")
-		s.terminal = inTerminal
-		s.run(t)
-		join := slices.IndexFunc(s.outputs, func(output string) bool { return strings.Contains(output, "Joined circle") })
-		if join < 0 {
-			t.Fatal("the README joins no circle")
-		}
-		if lines := strings.Count(s.outputs[join], "\n"); lines > maxJoinLines {
-			t.Errorf("join prints %d lines, want at most %d:\n%s", lines, maxJoinLines, s.outputs[join])
-		}
-	})
-	t.Run(tutorial, func(t *testing.T) {
-		t.Parallel()
-		s := sessionOf(t, tutorial)
-		s.terminal = inTerminal
-		s.run(t)
-	})
+	const maxJoinLines = 20
+	s := sessionOf(t, tutorial)
+	s.terminal = inTerminal
+	s.run(t)
+	join := slices.IndexFunc(s.outputs, func(output string) bool { return strings.Contains(output, "Joined circle") })
+	if join < 0 {
+		t.Fatal("the tutorial joins no circle")
+	}
+	if lines := strings.Count(s.outputs[join], "\n"); lines > maxJoinLines {
+		t.Errorf("join prints %d lines, want at most %d:\n%s", lines, maxJoinLines, s.outputs[join])
+	}
 }

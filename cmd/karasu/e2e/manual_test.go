@@ -168,18 +168,14 @@ func firstMissing(shown []string, output string, mayWrap bool) (line string, fou
 // wordEnd matches the end of a word and the next space.
 var wordEnd = regexp.MustCompile(`(\S) `)
 
-// TestManualCommands runs the sh and console blocks of the first pages that a user reads,
+// TestManualCommands runs the sh and console blocks of the tutorial,
 // and compares the output that console blocks show.
 func TestManualCommands(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
 	}
-	for _, page := range []string{"README.md", tutorial} {
-		t.Run(page, func(t *testing.T) {
-			t.Parallel()
-			sessionOf(t, page).run(t)
-		})
-	}
+	t.Parallel()
+	sessionOf(t, tutorial).run(t)
 }
 
 // TestGuideCommands runs the console blocks of every guide. The script testdata/guides/NAME.sh prepares

@@ -17,13 +17,12 @@ func firstExample(t *testing.T) (e example, resultLine int) {
 	t.Helper()
 	page := readPage(t, "README.md")
 	resultLine = 1 + slices.IndexFunc(strings.Split(page, "\n"), func(line string) bool { return strings.HasPrefix(line, "Result: ") })
-	// Its own language keeps it out of the README's other examples, which also run in a pipe.
 	return examplesOf(strings.Replace(page, "```shell-session", "```console", 1))[0], resultLine
 }
 
 func TestManualReadmeIsShortAndLeadsWithAResult(t *testing.T) {
 	t.Parallel()
-	const maxWords, firstScreen = 1700, 30
+	const maxWords, firstScreen = 1350, 30
 	if words := len(strings.Fields(readPage(t, "README.md"))); words > maxWords {
 		t.Errorf("the README has %d words, want at most %d", words, maxWords)
 	}
@@ -46,6 +45,7 @@ func TestManualFirstExampleInTerminal(t *testing.T) {
 	e, _ := firstExample(t)
 	s := &session{terminal: inTerminal}
 	fmt.Fprintf(&s.script, "cd; mkdir bin; ln -s %q bin/xz; PATH=$PWD/bin:$PATH; taskset -pc %s $$ >/dev/null\n", self, twoCores(t))
+	s.script.WriteString(`printf '#!/bin/sh\nxz -kf -T"$1" data.tar\n' >backup.sh; chmod +x backup.sh` + "\n")
 	s.add(example{commands: e.commands})
 	s.run(t)
 	figures := regexp.MustCompile(`(?m)^(\dxrank) +\d.*iB| +MEMORY`)

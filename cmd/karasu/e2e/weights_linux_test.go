@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// These make up the README's example.
+// These make up the tutorial's example.
 const (
 	importAcmeRuns = "import csv ../../../scripts/examples/acme-runs.csv"
 	kmeansLabels   = "--infrastructure aws-ec2 --framework spark --algorithm kmeans --input 20GB"
