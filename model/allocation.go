@@ -30,7 +30,7 @@ type Allocation struct {
 
 	// Part is what each of a table's ranks or workers had, such as 4cpu. Nodes is then 0 unless they fill their nodes.
 	Part string
-	// MayBeCores is true for a run of release 0.16.0 whose table may count physical cores instead of vCPUs.
+	// MayBeCores is true for a stored run whose table may count physical cores instead of vCPUs.
 	MayBeCores bool
 
 	// FromDump is true for a row of Slurm's accounting. The fields below are set only then.

@@ -42,7 +42,8 @@ func isReportOf(run, row *model.Run) bool {
 	const clockSkew, roundedSeconds = 5 * time.Minute, 2
 	wait := row.Start.Sub(run.Start)
 	hasSameRuntime := math.Abs(row.RuntimeSeconds-run.RuntimeSeconds) <= roundedSeconds
-	return wait.Abs() <= clockSkew || hasSameRuntime && wait >= -allocation.LargestShift && wait <= allocation.LongestRequeue
+	mayHaveQueued := wait >= -allocation.LargestShift && wait <= allocation.LongestRequeue
+	return wait.Abs() <= clockSkew || hasSameRuntime && mayHaveQueued
 }
 
 // onSlurm returns the jobs for which karasu run has recorded a Slurm job.

@@ -18,8 +18,8 @@ import (
 type tableEffect struct {
 	corrections []Correction
 	// deleted and retired are runs that give way to their rows, and revived are rows' own runs that then count again.
-	deleted, retired []Replacement
-	revived          []string
+	deleted          []Replacement
+	retired, revived []string
 	// departed are the runs that the user has kept although they have left their table.
 	departed []string
 	// gone has the deleted runs by their IDs.
@@ -154,15 +154,15 @@ func (d *DB) sparingLogs(c Correction) (pairing.Resolution, error) {
 
 // giveWay notes that a run gives way to its row, and returns the row to store. own is the position of the row's own run.
 func (e *tableEffect) giveWay(c Correction, j pairing.Job, own int) model.Run {
-	r := Replacement{IDs: []string{c.Stored.ID()}, Runs: []model.Run{c.Row}}
+	id := c.Stored.ID()
 	if own != allocation.NoMatch && !c.Row.Doubts.Has(model.DoubtReplaced) {
 		e.revived = append(e.revived, j.Stored[own].ID())
 	}
 	if c.Resolution.Retires() {
-		e.retired = append(e.retired, r)
+		e.retired = append(e.retired, id)
 		return c.Row
 	}
-	e.deleted, e.gone[r.IDs[0]] = append(e.deleted, r), c.Stored
+	e.deleted, e.gone[id] = append(e.deleted, Replacement{IDs: []string{id}, Runs: []model.Run{c.Row}}), c.Stored
 	c.Row.Trial = c.Row.Trial || c.Stored.Trial
 	return c.Row
 }
@@ -179,7 +179,8 @@ func (e *tableEffect) keepAll(jobs []pairing.Job, table *pairing.Table) {
 		}
 		for at := range j.Stored {
 			wasInTable := table.NameChecksum != 0 && j.Stored[at].TableChecksum == table.NameChecksum
-			if fitsTransaction := len(e.departed) < amendedPerBatch; wasInTable && !isListed[at] && !table.IsPartial && fitsTransaction {
+			hasDeparted := wasInTable && !isListed[at] && !table.IsPartial
+			if fitsTransaction := len(e.departed) < amendedPerBatch; hasDeparted && fitsTransaction {
 				e.departed = append(e.departed, j.Stored[at].ID())
 			}
 		}
@@ -190,7 +191,8 @@ func (e *tableEffect) keepAll(jobs []pairing.Job, table *pairing.Table) {
 func (d *DB) countDemoted(jobs []pairing.Job) (n int) {
 	for _, j := range jobs {
 		for row, own := range j.Own {
-			if own != allocation.NoMatch && j.Rows[row].Timing.Partial() && !j.Stored[own].Timing.Partial() && !d.needsSizing(&j.Rows[row]) {
+			isMeasurement := own != allocation.NoMatch && !j.Stored[own].Timing.Partial()
+			if isMeasurement && j.Rows[row].Timing.Partial() && !d.needsSizing(&j.Rows[row]) {
 				n++
 			}
 		}
@@ -227,8 +229,8 @@ func (e *tableEffect) removeRuns(t *indexTxn) error {
 
 // changeStanding must follow it, so that no revision of a run undoes it.
 func (e *tableEffect) changeStanding(t *indexTxn) (err error) {
-	for _, r := range e.retired {
-		err = errors.Join(err, setRetired(t, r.IDs[0], true))
+	for _, id := range e.retired {
+		err = errors.Join(err, setRetired(t, id, true))
 	}
 	for _, id := range e.revived {
 		err = errors.Join(err, setRetired(t, id, false))

@@ -85,8 +85,9 @@ func SameSize(row, stored Shape, machines *catalog.Catalog) bool {
 	if !row.Allocation.IsKnown() {
 		return row.Size == stored.Size || describesAllocation(row, stored.Allocation, node)
 	}
-	if a := row.Allocation; a.Nodes > 0 && a.CPUs > 0 && a.Part == "" && stored.Size.MachineType == node.Name && !stored.Allocation.IsKnown() {
-		return a.Nodes == stored.Size.ScaleOut // it was read without its column of cores
+	hasCoresBesideNodes := row.Allocation.Nodes > 0 && row.Allocation.CPUs > 0 && row.Allocation.Part == ""
+	if hasOnlyNodes := stored.Size.MachineType == node.Name && !stored.Allocation.IsKnown(); hasCoresBesideNodes && hasOnlyNodes {
+		return row.Allocation.Nodes == stored.Size.ScaleOut // it was read without its column of cores
 	}
 	// A stored size is outdated if the catalog has been corrected since, so the allocations must agree too.
 	own, other := withWholeNodes(row.Allocation, node), withWholeNodes(stored.Allocation, node)

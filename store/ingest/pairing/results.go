@@ -83,7 +83,8 @@ func (p *pairing) pairOnOneDay(rows, runs []int) {
 		return
 	}
 	how := Repeated
-	if isEdit := p.isStoredTable() || p.Replaces && p.storedRows > 0; isEdit && len(newRows) == 1 && len(counted) == 1 {
+	isEdit := p.isStoredTable() || p.Replaces && p.storedRows > 0
+	if isOneForOne := len(newRows) == 1 && len(counted) == 1; isEdit && isOneForOne {
 		how = Retired
 	}
 	for _, run := range counted {

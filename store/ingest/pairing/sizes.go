@@ -51,7 +51,8 @@ func pairOtherSizes(jobs []*pairing) {
 		for _, m := range r.matches {
 			start := m.Rows[m.row].Start
 			// A single edit shows in a table that is otherwise stored. A job's own nodes hardly begin and end together.
-			isEdit := m.isEvidence && !start.IsZero() && (m.wasNew && m.isStoredTable() || r.isTimed && r.from == r.to)
+			isNewInStoredTable, isOnSameNodes := m.wasNew && m.isStoredTable(), r.isTimed && r.from == r.to
+			isEdit := m.isEvidence && !start.IsZero() && (isNewInStoredTable || isOnSameNodes)
 			isOfReplacedRun := m.Replaces && r.isTimed && m.Stored[m.run].Doubts.Has(model.DoubtReplaced)
 			switch {
 			case !m.isFree[m.run], !m.wasNew && !m.mayBeDuplicate(m.row, m.run):

@@ -20,9 +20,7 @@ type coresColumn struct {
 // useCoresBesideNodes adopts an unused column of cores. Beside workers, those may be the cores of one executor. If it
 // leaves out some run's cores, it also stays among the columns that are checked for equal work.
 func (t *Table) useCoresBesideNodes(p *plan, s *sample, in *partitioned) {
-	at := slices.IndexFunc(p.names, func(name string) bool {
-		return heading.CountOf(name) == heading.Cores && slices.Contains(p.ignored, name) && !t.isDismissed(name)
-	})
+	at := t.findUnusedColumn(p, func(name string) bool { return heading.CountOf(name) == heading.Cores })
 	sizeName, _ := p.nameOf("nodes")
 	size, _ := heading.SizeOf(sizeName)
 	countsNodes := size == heading.Count{Unit: heading.Nodes} && p.counted == nil && p.dump == nil && t.opts.Reading.countsNodes()

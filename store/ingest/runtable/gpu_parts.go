@@ -100,9 +100,7 @@ func (t *Table) useGPUCounts(p *plan, s *sample, in *partitioned) {
 		t.useGPUsBesideCores(p, s, in)
 		return
 	}
-	at := slices.IndexFunc(p.names, func(name string) bool {
-		return countsGPUs(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
-	})
+	at := t.findUnusedColumn(p, countsGPUs)
 	sizeCountsNodes := p.dump == nil && t.opts.Reading.countsNodes()
 	hasNewColumn := at != absent && p.gpuCounts == nil
 	lacksNodeSizes := t.opts.NodeSize == nil

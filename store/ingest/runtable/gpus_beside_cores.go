@@ -23,9 +23,7 @@ func (p *plan) readsGPUsBesideCores() bool { return p.counted != nil && p.counte
 // its node, it also stays among the columns that are checked for equal work.
 func (t *Table) useGPUsBesideCores(p *plan, s *sample, in *partitioned) {
 	c := p.counted
-	at := slices.IndexFunc(p.names, func(name string) bool {
-		return countsGPUs(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
-	})
+	at := t.findUnusedColumn(p, countsGPUs)
 	sizeCountsCores, hasNewColumn := c.unit == heading.Cores && !c.mappedToNodes, at != absent && c.gpus == nil
 	if !sizeCountsCores || !hasNewColumn {
 		return

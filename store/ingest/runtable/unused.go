@@ -182,3 +182,10 @@ func (p *plan) amount(text string) float64 {
 	}
 	return product
 }
+
+// findUnusedColumn returns the position of the first such column that the user has not ignored, or absent.
+func (t *Table) findUnusedColumn(p *plan, isWanted func(name string) bool) int {
+	return slices.IndexFunc(p.names, func(name string) bool {
+		return isWanted(name) && slices.Contains(p.ignored, name) && !t.isDismissed(name)
+	})
+}
