@@ -31,8 +31,7 @@ func TestManualReadmeIsShortAndLeadsWithAResult(t *testing.T) {
 	}
 }
 
-// The example prints exactly what the README shows, apart from the measured figures. If other tests disturb it,
-// it prints more.
+// The example prints what the README shows.
 func TestManualFirstExampleInTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
@@ -48,23 +47,50 @@ func TestManualFirstExampleInTerminal(t *testing.T) {
 	s.script.WriteString(`printf '#!/bin/sh\nxz -kf -T"$1" data.tar\n' >backup.sh; chmod +x backup.sh` + "\n")
 	s.add(example{commands: e.commands})
 	s.run(t)
-	figures := regexp.MustCompile(`(?m)^(\dxrank) +\d.*iB| +MEMORY`)
-	got, want := figures.ReplaceAllString(s.outputs[0], "$1"), figures.ReplaceAllString(strings.Join(e.shown, "\n"), "$1")
-	got = regexp.MustCompile(`^karasu: created a personal home.*\n(?: .*\n)*`).ReplaceAllString(got, "") // only at its first use
-	lines, shown := strings.Split(strings.TrimSpace(strings.ReplaceAll(got, "\r", "")), "\n"), strings.Split(want, "\n")
-	if strings.Contains(got, "other work") {
-		for i := range shown { // disturbed trials do not show how many cores the job keeps busy
-			shown[i] = strings.TrimSuffix(shown[i], "  BUSY CORES")
-		}
-		for i := range lines {
-			lines[i] = strings.TrimSuffix(lines[i], "  BUSY CORES")
-		}
-		isShown := func(line string) bool { return line != "" && slices.Contains(shown, line) }
-		lines = slices.Compact(slices.DeleteFunc(lines, func(line string) bool { return !isShown(line) }))
-		shown = slices.DeleteFunc(shown, func(line string) bool { return line == "" })
+	if got := s.outputs[0]; !printsWhatIsShown(got, strings.Join(e.shown, "\n")) {
+		t.Errorf("the README shows:\n%s\nbut the command prints:\n%s", strings.Join(e.shown, "\n"), got)
 	}
-	if !slices.Equal(lines, shown) {
-		t.Errorf("the README shows:\n%s\nbut the command prints:\n%s", want, s.outputs[0])
+}
+
+// printsWhatIsShown compares the outputs of two studies, apart from their measured figures and a new home's
+// greeting. A study that other work has disturbed adds notes, and may have measured neither cores nor memory.
+func printsWhatIsShown(printed, shown string) bool {
+	varying := `(?m)\r|^karasu: created a personal home.*\n(?: .*\n)*|(^\dxrank) +\d.*(?:iB|%(?: +[\d.]+)?)`
+	isDisturbed := strings.Contains(printed, "other work")
+	if isDisturbed {
+		varying += `| +BUSY CORES| +MEMORY`
+	}
+	linesOf := func(text string) []string {
+		text = regexp.MustCompile(varying).ReplaceAllString(text, "$1")
+		return strings.FieldsFunc(regexp.MustCompile(` +`).ReplaceAllString(text, " "), func(r rune) bool { return r == '\n' })
+	}
+	got, want := linesOf(printed), linesOf(shown)
+	if !isDisturbed {
+		return slices.Equal(got, want)
+	}
+	for _, line := range got {
+		if len(want) > 0 && line == want[0] {
+			want = want[1:]
+		}
+	}
+	return len(want) == 0
+}
+
+func TestManualFirstExampleIsComparedUnderAnyLoad(t *testing.T) {
+	t.Parallel()
+	const header, note = "SIZE  EFFICIENCY", "other work slowed the trials\n"
+	const shown = header + "  BUSY CORES  MEMORY\n2xrank  83%  1.5  259 MiB  <\nResult: 2 ranks\n"
+	for printed, want := range map[string]bool{
+		header + "  BUSY CORES    MEMORY\r\n2xrank  98%  2.0  1.2 GiB  <\r\nResult: 2 ranks\r\n": true,
+		header + "  MEMORY\n2xrank  98%  40 MiB  <\n" + note + "Result: 2 ranks\n":               true,
+		header + "  BUSY CORES\n2xrank  98%  2.0  <\n" + note + "Result: 2 ranks\n":              true,
+		header + "\n2xrank  98%  <\n" + note + "Result: 2 ranks\n":                               true,
+		header + "\n2xrank  98%  <\n" + note + "Result: 1 rank\n":                                false,
+		header + "\n2xrank  98%  <\nResult: 2 ranks\n":                                           false,
+	} {
+		if got := printsWhatIsShown(printed, shown); got != want {
+			t.Errorf("the comparison gives %t for:\n%s", got, printed)
+		}
 	}
 }
 
