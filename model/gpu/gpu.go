@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // The rates of a typical model, to which [Spec.LogRates] are relative.
@@ -62,6 +64,11 @@ func IsKnown(spelling string) bool {
 	_, isKnown := Lookup(Parse(spelling))
 	return isKnown
 }
+
+var amdName = lazyregexp.New(`(?i)amd|radeon|instinct|(?:^|[^a-z])(?:mi[ _-]?\d{2,3}|v520)`)
+
+// IsAMD reports whether a spelling names one of AMD's GPUs, which need not be in the table.
+func IsAMD(spelling string) bool { return amdName.MatchString(spelling) }
 
 //go:embed models.csv
 var modelsCSV string

@@ -44,6 +44,7 @@ type Record struct {
 	// CPUSeconds is the CPU time of all steps. It lacks processes that Slurm has not started, as with ssh.
 	CPUSeconds float64
 	// BusyGPUs is the highest utilisation of any step, where 1 is one GPU. Slurm records it from release 23.02.
+	// It is 0 on AMD, where Slurm's figure is a share of all of a node's GPUs, and so cannot show that several were busy.
 	BusyGPUs float64
 	// ElapsedSeconds is the time for which the job's last attempt held its allocation.
 	ElapsedSeconds float64 `json:",omitempty"`

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/karasu-project/karasu/model/gpu"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
@@ -125,7 +126,9 @@ func (r *Record) addSteps(steps []step, job Status) {
 			continue
 		}
 		r.CPUSeconds += s.cpuSeconds
-		r.BusyGPUs = max(r.BusyGPUs, s.busyGPUs)
+		if !gpu.IsAMD(r.GPUModel) {
+			r.BusyGPUs = max(r.BusyGPUs, s.busyGPUs)
+		}
 		r.StepLackedMemory = r.StepLackedMemory || s.state == string(OutOfMemory)
 		if s.kind == launchedStep {
 			r.StepTimedOut = r.StepTimedOut || s.state == string(Timeout)

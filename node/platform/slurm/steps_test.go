@@ -80,6 +80,16 @@ func TestUsageCountsEachStepOnce(t *testing.T) {
 	}
 }
 
+func TestTheUtilisationOfAMDsGPUsIsUnrecorded(t *testing.T) {
+	for model, want := range map[string]float64{"": 0.9, "a100": 0.9, "minimal_1g.10gb": 0.9, "mi250x": 0, "amd_mi355x": 0, "MI50": 0, "v520": 0} {
+		r := Record{GPUModel: model}
+		r.addSteps(parseSteps([]string{"7.0|01:58:00|1|1|0:0|01:00|gres/gpuutil=90|COMPLETED||||"}), Status{ElapsedSeconds: 7200})
+		if r.BusyGPUs != want {
+			t.Errorf("%q: %g GPUs are busy, want %g", model, r.BusyGPUs, want)
+		}
+	}
+}
+
 func TestANodesPeakIsTheSumOfItsSteps(t *testing.T) {
 	for nodes, want := range map[string]int{"n1 n2 n3": 210, "n2 n2 n3": 400, "n[1-2] n[2-3] n4": 400, "n1 ? n3": 610} {
 		lines := []string{"7|00:01:00||4|0:0|||COMPLETED||||n[1-4]", "7.batch|00:01:00|1|1|0:0||mem=10M|COMPLETED|||10M|n1"}
