@@ -82,7 +82,7 @@ func PrintTuning(w *bytes.Buffer, t *karasuv1.TuningStatus) {
 	line(true, "Baseline", "%s, measured in %s", TunedConfiguration(t.GetBaseline()), Counted(t.GetBaselineRuns(), "run"))
 	line(t.GetOffPeak() != nil, "Peaks", "%s, which the size above is for; ordinary runs get %s, and quiet times may get less", Clean(t.GetPeaks()), TunedConfiguration(t.GetOffPeak()))
 	line(t.GetExpectedSaving() > 0.005, "Last good", "%s, %s cheaper per run", TunedConfiguration(t.GetLastGood()), Percent(t.GetExpectedSaving()))
-	line(t.GetTargetSeconds() > 0, "Deadline", "%s", Seconds(t.GetTargetSeconds()))
+	line(t.GetTargetSeconds() > 0, "Deadline", "%s", describeDeadline(t))
 	line(t.GetBudgetRuns() > 0, "Trial budget", "%s", describeTrialBudget(t))
 	line(t.GetHarmedRuns()+t.GetExcusedRuns() > 0, "Lost or late", "%d of the latest %d runs, and %d excused, not counting any that tune resume cleared; tuning is suspended at %d, or %d in all",
 		t.GetHarmedRuns(), params.HarmWindow, t.GetExcusedRuns(), params.MaxHarmed, params.MaxWithExcused)
@@ -124,4 +124,11 @@ func describeTrialBudget(t *karasuv1.TuningStatus) string {
 		return fmt.Sprintf("%.2f baseline runs, used up; tuned sizes were charged %.2f, with each lost run at its full length", budget, spent)
 	}
 	return fmt.Sprintf("%.2f of %.2f baseline runs used", spent, budget)
+}
+
+func describeDeadline(t *karasuv1.TuningStatus) string {
+	if t.GetTargetIsDefault() {
+		return Seconds(t.GetTargetSeconds()) + " by default, for a typical input; runs on the baseline never count as late"
+	}
+	return Seconds(t.GetTargetSeconds())
 }

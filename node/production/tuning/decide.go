@@ -165,7 +165,7 @@ func (l *ledger) decideAt(v *view, j *sizing.Assessment, due time.Time) *policy.
 
 func (l *ledger) publish(v *view) {
 	t, d, ordinary := l.status, v.decision, v.class(history.Ordinary)
-	t.State, t.Reason, t.TargetSeconds = string(d.State), d.Reason, d.Deadline
+	t.State, t.Reason, t.TargetSeconds, t.TargetIsDefault = string(d.State), d.Reason, d.Deadline, d.HasDefaultDeadline
 	t.Reason += describeSlowSpell(t.GetJob(), ordinary.Changes())
 	t.BudgetRuns, t.SpentRuns, t.ExpectedSaving = d.Budget, d.Spent, d.Saving
 	t.FollowsStudy, t.Request = l.followsStudy(), l.requestAdvice()

@@ -2,6 +2,7 @@ package tuning
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"connectrpc.com/connect"
@@ -45,6 +46,17 @@ func TestTheListAlwaysAgreesWithTheStatus(t *testing.T) {
 			}
 			d.finish(r)
 			d.listed()
+		}
+	}
+}
+
+func TestTheStatusSaysIfNobodyHasSetTheDeadline(t *testing.T) {
+	t.Parallel()
+	for _, target := range []float64{0, 2400} {
+		d := newDaily(t)
+		d.request.TargetSeconds = target
+		if text := table(d.days(2)); !strings.Contains(text, "Deadline:") || strings.Contains(text, "by default") != (target == 0) {
+			t.Errorf("with a target of %g s:\n%s", target, text)
 		}
 	}
 }

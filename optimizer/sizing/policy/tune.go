@@ -71,6 +71,8 @@ type Decision struct {
 	Memory model.MemoryRequest
 	// Deadline is that of a typical run, in seconds; 0 is none yet.
 	Deadline float64
+	// HasDefaultDeadline is true if Deadline follows from the job's runs, because none was requested.
+	HasDefaultDeadline bool
 	// PeerWeight is the share of the forecasts that is based on peers' records.
 	PeerWeight float64
 	// BlockedByLoss is true if the reason names a lost run that keeps the job from a better size.
@@ -93,7 +95,7 @@ func (p *Planner) Tune(g Guard) *Decision {
 	d := &Decision{Deadline: j.Deadline}
 	d.Incumbent, d.Spent, d.Budget = j.History.Baseline, savings.Spent(j, p.forecasts), cmp.Or(g.Budget, search.DefaultTrialBudget)
 	if j.Tuned() {
-		d.Deadline = p.rules.Limit()
+		d.Deadline, d.HasDefaultDeadline = p.rules.Limit(), j.Deadline == 0
 	}
 	t := tuner{p, g, d}
 	obstacle := t.obstacle()

@@ -1579,9 +1579,11 @@ type TuningStatus struct {
 	// Over the history; absent if peers' records changed no run.
 	PeerOutcomes *PeerOutcomes `protobuf:"bytes,91,opt,name=peer_outcomes,json=peerOutcomes,proto3" json:"peer_outcomes,omitempty"`
 	// Absent unless Slurm has measured the job.
-	Request       *RequestAdvice `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Request *RequestAdvice `protobuf:"bytes,111,opt,name=request,proto3" json:"request,omitempty"`
+	// Nobody has set target_seconds. It is that of a typical input, and runs on the baseline never miss it.
+	TargetIsDefault bool `protobuf:"varint,112,opt,name=target_is_default,json=targetIsDefault,proto3" json:"target_is_default,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *TuningStatus) Reset() {
@@ -1808,6 +1810,13 @@ func (x *TuningStatus) GetRequest() *RequestAdvice {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *TuningStatus) GetTargetIsDefault() bool {
+	if x != nil {
+		return x.TargetIsDefault
+	}
+	return false
 }
 
 type TunedRun struct {
@@ -2629,7 +2638,7 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\tmin_nodes\x18\x01 \x01(\rR\bminNodes\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12#\n" +
 	"\rmachine_types\x18\x03 \x03(\tR\fmachineTypes\x12(\n" +
-	"\x10max_memory_bytes\x18\x04 \x01(\x01R\x0emaxMemoryBytes\"\xeb\b\n" +
+	"\x10max_memory_bytes\x18\x04 \x01(\x01R\x0emaxMemoryBytes\"\x97\t\n" +
 	"\fTuningStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -2663,7 +2672,8 @@ const file_karasu_v1_tune_proto_rawDesc = "" +
 	"\rfollows_study\x18< \x01(\bR\ffollowsStudy\x12+\n" +
 	"\x05peers\x18Z \x01(\v2\x15.karasu.v1.PeerEffectR\x05peers\x12<\n" +
 	"\rpeer_outcomes\x18[ \x01(\v2\x17.karasu.v1.PeerOutcomesR\fpeerOutcomes\x122\n" +
-	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\"\xc0\x11\n" +
+	"\arequest\x18o \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\x12*\n" +
+	"\x11target_is_default\x18p \x01(\bR\x0ftargetIsDefault\"\xc0\x11\n" +
 	"\bTunedRun\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x12\"\n" +
 	"\rstored_run_id\x18\x02 \x01(\tR\vstoredRunId\x12*\n" +
