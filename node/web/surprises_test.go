@@ -297,9 +297,8 @@ func testPeriod(t *testing.T, b *browser) {
 		t.Fatalf("the jobs of March can save %s", before)
 	}
 	d.store(t, daily("newer", 90, 3, 600))
-	if b.reload(); b.eval(saving) != before {
-		t.Errorf("a later job has changed the savings of March from %s to %v", before, b.eval(saving))
-	}
+	b.reload() // the jobs of March have stopped, so nothing more can be saved on them
+	b.see("#totals", "None found", "without 4 jobs that no longer run")
 	b.see(".heading", "4 jobs, 40 runs")
 	b.fill("since", "2025-03-09")
 	b.follow("Apply")

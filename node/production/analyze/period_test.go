@@ -60,10 +60,11 @@ func TestSpendByTagAndNamespace(t *testing.T) {
 	}
 }
 
-func TestAJobThatHasStoppedSinceCountsInAPastPeriod(t *testing.T) {
+func TestAPastPeriodHasTheSpendOfAStoppedJobButNoPossibleSaving(t *testing.T) {
 	s := serviceOf(schedule("old", oversized(), 0, 1, 8), schedule("new", oversized(), 100, 1, 8))
-	for until, stopped := range map[string]uint32{"": 1, firstDay.UTC().AddDate(0, 0, 25).Format("2006-01-02"): 0} {
-		if got := fleet(t, s, &karasuv1.AnalyzeFleetRequest{Until: until, Filter: "old"}).GetTotals(); got.GetJobsInactive() != stopped || (got.GetSavingUsd() == 0) != (stopped == 1) {
+	for until, spentRuns := range map[string]uint32{"": 0, firstDay.UTC().AddDate(0, 0, 25).Format("2006-01-02"): 8} {
+		got := fleet(t, s, &karasuv1.AnalyzeFleetRequest{Until: until, Filter: "old"}).GetTotals()
+		if got.GetJobsInactive() != 1 || got.GetSavingUsd()+got.GetMonthlySavingUsd() != 0 || got.GetSpend().GetTotal().GetRuns() != spentRuns {
 			t.Errorf("until %q: %v", until, got)
 		}
 	}

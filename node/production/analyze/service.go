@@ -248,9 +248,6 @@ func (s *Service) Fleet(ctx context.Context, r *karasuv1.AnalyzeFleetRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	if isPast := r.GetUntil() != "" && within.until <= now.UnixMilli(); isPast {
-		now = time.UnixMilli(within.since) // a job that ran in that period counts in it, although it has stopped since
-	}
 	list := make([]*karasuv1.JobAnalysis, 0, len(jobs))
 	for _, j := range jobs {
 		c := s.cache[j.Name]
