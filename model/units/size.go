@@ -52,6 +52,9 @@ func FormatMemory(bytes float64) string {
 	return strconv.FormatFloat(rounded, 'f', -1, 64) + " " + unit
 }
 
+// ErrSizeRange is wrapped by the error for a size that is well formed, but negative or too large.
+var ErrSizeRange = errors.New("must be between 0 and 16 EiB")
+
 // ParseBytes parses a size in a flag or setting into whole bytes. 1,5GB is 1.5 GB, and
 // 1,500MB is 1500 MB.
 func ParseBytes(s string) (uint64, error) {
@@ -60,7 +63,7 @@ func ParseBytes(s string) (uint64, error) {
 		return 0, err
 	}
 	if !(v >= 0 && v < math.MaxUint64) {
-		return 0, fmt.Errorf("must be between 0 and 16 EiB: %q", model.Clip(s))
+		return 0, fmt.Errorf("%w: %q", ErrSizeRange, model.Clip(s))
 	}
 	const roundingError = 0.01 // 4.1 x 10^9 is computed as just below 4100000000
 	return uint64(v + roundingError), nil

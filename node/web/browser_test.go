@@ -193,6 +193,12 @@ func (d *daemon) testTraining(t *testing.T, b *browser) {
 	call(t, d.api.FinishElasticJob, &karasuv1.FinishElasticJobRequest{Job: markupJob})
 	b.follow("Training", markupJob)
 	b.see(".heading", "finished")
+
+	call(t, d.api.PlanElasticJob, &karasuv1.PlanElasticJobRequest{Start: true, Job: &karasuv1.ElasticJob{
+		Id: "second", Mode: "async", TotalSteps: 400_000, Topic: &karasuv1.ElasticTopic{Infrastructure: "aws-ec2", Framework: "tensorflow", Algorithm: "cnn"},
+	}})
+	b.follow("Training", "second")
+	b.await(`/\d min \d+ s and .* remaining/.test($('#decision-1').innerText)`)
 }
 
 func (d *daemon) testSharing(t *testing.T, b *browser) {
@@ -280,4 +286,12 @@ func (d *daemon) testList(t *testing.T, b *browser) {
 	d.store(t, daily("batch-new", 0, 1, 10))
 	b.see("tbody tr", "batch-new")
 	b.await("document.activeElement.value === 'half-typed'")
+
+	// A panel that the page has opened stays as its reader leaves it.
+	b.open(login(t, d.Server).base + "jobs?filter=batch-new&by=user")
+	b.await("$('form details').open")
+	b.activate("Period and groups")
+	d.store(t, daily("batch-newer", 0, 1, 10))
+	b.see("main", "batch-newer")
+	b.await("!$('form details').open")
 }

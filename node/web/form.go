@@ -113,11 +113,15 @@ func (f *form) quantity(name, expected string, parse func(string) (float64, erro
 	_, notBare := units.ParseNumber(text)
 	isBare := notBare == nil || errors.Is(notBare, units.ErrAmbiguous)
 	amount, err := parse(text)
-	if isBare || err != nil || !(amount > 0) {
+	switch {
+	case errors.Is(err, units.ErrSizeRange):
+		f.reject(name, "The size "+units.ErrSizeRange.Error()+".")
+	case isBare || err != nil || !(amount > 0):
 		f.reject(name, "Enter "+expected+".")
-		return 0
+	default:
+		return amount
 	}
-	return amount
+	return 0
 }
 
 func (f *form) bytes(name string) float64 {

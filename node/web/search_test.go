@@ -12,12 +12,12 @@ import (
 // testSearch follows a search from before its first trial to its stop.
 func (d *daemon) testSearch(t *testing.T, b *browser) {
 	const job = "searched " + markupJob
+	b.open(login(t, d.Server).base + "searches") // the list gains the search by itself
 	call(t, d.api.StartSearch, &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{
 		Workload:     &karasuv1.Workload{Job: job, Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "sql"},
 		MachineTypes: []string{"m5.xlarge", "m6i.xlarge"}, ScaleOuts: []uint32{2, 4, 8, 16}, TargetSeconds: 2000,
 	}})
-	b.open(login(t, d.Server).base + "jobs")
-	b.follow("Searches", job)
+	b.follow(job, "Jobs", "Searches", job)
 	b.see("#status", "The next trial is on")
 	b.see("#trials", "No run")
 	b.see("#sources", "Peer </title>")

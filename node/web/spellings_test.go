@@ -23,6 +23,13 @@ func TestBrowserShowsPartnersAsTheyPublish(t *testing.T) {
 		}
 		b.inspect("rounded-inputs")
 	})
+	b.run("sizes", func(_ *testing.T, b *browser) {
+		d.visit(b, "topic?name=kmeans")
+		b.see("#curves .note", "standard, which has 16 vCPUs")
+		for _, tip := range []string{"4 × standard (64 vCPUs): speed-up", "4 × standard (64 vCPUs): 0."} {
+			b.await("$('#curves [data-tip*=%q]')", tip)
+		}
+	})
 	b.run("search field", func(_ *testing.T, b *browser) {
 		d.visit(b, "programs")
 		for filter, want := range map[string]string{
@@ -50,5 +57,13 @@ func TestBrowserShowsPartnersAsTheyPublish(t *testing.T) {
 		b.await("$('#ranking') && $('[name=program]').value === 'spark/k.means'")
 		b.follow("Recommend", "Undo ignoring north")
 		b.await("$('#ranking') && $('[name=program]').value === 'pyspark/k-means'")
+	})
+	b.run("undo in a second tab", func(_ *testing.T, b *browser) {
+		d.visit(b, "topic?name=kmeans")
+		b.follow("Ignore north")
+		b.await(`window.undo = $('[aria-label="Undo ignoring north"]')`)
+		b.await(`(await fetch(undo.form.getAttribute('action'), {method: 'POST', body: new URLSearchParams(new FormData(undo.form, undo))})).ok
+			&& (window.previous = true, undo.click(), true)`)
+		b.await(`!window.previous && $('[aria-label="Ignore north"]')`)
 	})
 }

@@ -19,7 +19,7 @@ func (v *topicView) Chart(p *karasuv1.PooledProgram) *chart.Chart {
 	c := &chart.Chart{Title: "Relative runtime of " + p.GetName(), XLabel: "Total vCPUs", X: chart.Count, Y: chart.Number, Log: true}
 	var pooled, band []chart.Point
 	for _, at := range p.GetCurve() {
-		tip := fmt.Sprintf("Pooled model\n%s: %.3g (80%%: %.3g to %.3g)", sizeOf(report.TableName(p.GetMachineType()), at.GetNodes()), at.GetRelativeRuntime(), at.GetLow(), at.GetHigh())
+		tip := fmt.Sprintf("Pooled model\n%s: %.3g (80%%: %.3g to %.3g)", plottedSize(p.GetMachineType(), at), at.GetRelativeRuntime(), at.GetLow(), at.GetHigh())
 		pooled = append(pooled, chart.Point{X: at.GetVcpus(), Y: at.GetRelativeRuntime(), Tip: tip})
 		band = append(band, chart.Point{X: at.GetVcpus(), Y: at.GetLow(), To: at.GetHigh()})
 	}
@@ -63,7 +63,7 @@ func alignedPoints(curve *karasuv1.TopicCurve, title string, pooled []chart.Poin
 		if p.GetRuntimeSeconds() > 0 {
 			value = duration(p.GetRuntimeSeconds())
 		}
-		tip := fmt.Sprintf("%s\n%s: %s", title, sizeOf(report.TableName(curve.GetMachineType()), p.GetNodes()), value)
+		tip := fmt.Sprintf("%s\n%s: %s", title, plottedSize(curve.GetMachineType(), p), value)
 		switch published := curve.GetMeasured(); {
 		case published.GetInputBytes() > 0:
 			tip += "\n" + report.MeasuredInput(published) + " input"
@@ -83,3 +83,22 @@ func logValueAt(curve []chart.Point, x float64) float64 {
 	weight := min(max(math.Log(x/below.X)/math.Log(above.X/below.X), 0), 1)
 	return math.Log(below.Y) + weight*math.Log(above.Y/below.Y)
 }
+
+// curvePoint is a point of a pooled or a measured curve.
+type curvePoint interface {
+	GetNodes() uint32
+	GetVcpus() float64
+}
+
+// plottedSize names the size of a point with its vCPUs, since a partner's own machine type has only a pseudonym.
+func plottedSize(machineType string, p curvePoint) string {
+	return fmt.Sprintf("%s (%s)", sizeOf(report.TableName(machineType), p.GetNodes()), vcpus(p.GetVcpus()))
+}
+
+// NodeVCPUs describes one node of the machine type for which a program's curve is drawn.
+func (*topicView) NodeVCPUs(p *karasuv1.PooledProgram) string {
+	smallest := p.GetCurve()[0]
+	return vcpus(smallest.GetVcpus() / float64(smallest.GetNodes()))
+}
+
+func vcpus(n float64) string { return report.Counted(int(math.Ceil(n)), "vCPU") }

@@ -31,7 +31,7 @@ func (*topicView) ScalingCharts(p *karasuv1.PooledProgram) []*chart.Chart {
 	for _, at := range p.GetCurve() {
 		growth, gain := at.GetVcpus()/smallest, 1/at.GetRelativeRuntime()
 		ideal = append(ideal, chart.Point{X: at.GetVcpus(), Y: growth})
-		pooled = append(pooled, chart.Point{X: at.GetVcpus(), Y: gain, Tip: speedUpTip("Pooled model", at.GetNodes(), p.GetMachineType(), gain, growth)})
+		pooled = append(pooled, chart.Point{X: at.GetVcpus(), Y: gain, Tip: speedUpTip("Pooled model", plottedSize(p.GetMachineType(), at), gain, growth)})
 	}
 	add("Ideal", chart.Guide, chart.Ink, ideal)
 	add("Pooled model", chart.Line, chart.Primary, pooled)
@@ -48,12 +48,12 @@ func ownSpeedUps(curve *karasuv1.TopicCurve, pooled []chart.Point) (points []cha
 	start := math.Exp(logValueAt(pooled, smallest))
 	for _, p := range curve.GetPoints() {
 		gain := 1 / p.GetRelativeRuntime()
-		tip := speedUpTip(report.TableName(curve.GetWorkload()), p.GetNodes(), curve.GetMachineType(), gain, p.GetVcpus()/smallest)
+		tip := speedUpTip(report.TableName(curve.GetWorkload()), plottedSize(curve.GetMachineType(), p), gain, p.GetVcpus()/smallest)
 		points = append(points, chart.Point{X: p.GetVcpus(), Y: start * gain, Tip: tip})
 	}
 	return points
 }
 
-func speedUpTip(title string, nodes uint32, machineType string, speedUp, growth float64) string {
-	return fmt.Sprintf("%s\n%s: speed-up %.2f, efficiency %s", title, sizeOf(report.TableName(machineType), nodes), speedUp, report.Percent(speedUp/growth))
+func speedUpTip(title, size string, speedUp, growth float64) string {
+	return fmt.Sprintf("%s\n%s: speed-up %.2f, efficiency %s", title, size, speedUp, report.Percent(speedUp/growth))
 }
