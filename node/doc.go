@@ -9,6 +9,18 @@
 // The commons stores the private database's ID, so that losing the private database retracts nothing. A file beside
 // the key stores it too, so that a second history publishes nothing; see api/sharing/history.go.
 //
+// # From an import to a peer's answer
+//
+//  1. A reader turns each row or log into a model.Run (store/ingest).
+//  2. The daemon validates and stores the runs, which wakes the publisher (runs/importer).
+//  3. The runs that count are reduced to one point per configuration (share/summarize.go).
+//  4. The draft rounds the summary, removes what the policy does not allow, and fits a small model (share/draft.go).
+//  5. The record is signed, stored in the commons and gossiped on its topic (share/sign.go, network/exchange/gossip.go).
+//  6. The peer validates and stores it (network/exchange/validator.go).
+//  7. When the peer first asks about the program, its records are decoded and its pool is fitted (peers/peerindex).
+//  8. The advisor builds the request, the evidence and the candidates (advisor/advisor.go).
+//  9. For a job without runs, answerNew ranks the candidates, and package report words the answer.
+//
 // # State files
 //
 // Package config names most files of a home. The others are:

@@ -142,7 +142,14 @@ func (p Peer) forwardsTo() Network {
 }
 
 // Accepts reports whether the node exchanges records with a peer. That always needs a choice by one of the two owners:
-// how the nodes have found each other, such as on a local network, makes no difference.
+// how the nodes have found each other, such as on a local network, makes no difference. Both nodes must accept, and each
+// applies the first of these rules that matches:
+//
+//  1. A peer that a circle or an allowlist has admitted is accepted.
+//  2. A home that has left a network, has joined none since, and that nobody has joined refuses everyone.
+//  3. A peer that this node has joined, itself or through a network, is accepted.
+//  4. A peer in a network that this home has left is refused if it could carry records there.
+//  5. Any other peer is accepted only if it has joined this node.
 func (p Position) Accepts(peer Peer) bool {
 	theirs := peer.network()
 	switch {
