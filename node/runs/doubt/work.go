@@ -83,18 +83,23 @@ func Spread(points []model.Point) float64 {
 	return math.Exp(slices.MaxFunc(completed, byRuntime).LogRuntime - slices.MinFunc(completed, byRuntime).LogRuntime)
 }
 
-// isTooFast reports whether a size is faster than another by far more than its added cores explain. A data job may
-// gain much more if the other size has less memory. For example, 8 nodes may be six times as fast as 4, and 4 three times as fast as 8.
+// isTooFast reports whether a size is faster than another by far more than its added cores explain. For example, 8 nodes
+// may be six times as fast as 4, and 4 three times as fast as 8. A data job may gain much more if the other size has less
+// memory. It also gains from more nodes with the same cores in all, because each has its own disk and link.
 func isTooFast(fast, slow model.Point, style model.Style) bool {
 	if !areComparable(fast, slow) {
 		return false
 	}
-	limit := float64(maxUnexplained)
-	isDataJob := style != model.ComputeBound && fast.Configuration.MachineType != "rank" // whatever its labels, that is no data framework
-	if isDataJob && hasLessMemory(slow, fast) {
-		limit = maxCachingCliff
+	addedCores := max(cores(fast)/cores(slow), 1)
+	limit := maxUnexplained * addedCores
+	if isDataJob := style != model.ComputeBound && fast.Configuration.MachineType != "rank"; isDataJob { // whatever its labels, that is no data framework
+		if hasLessMemory(slow, fast) {
+			limit = maxCachingCliff * addedCores
+		}
+		addedNodes := float64(fast.Configuration.ScaleOut) / float64(slow.Configuration.ScaleOut)
+		limit = max(limit, maxUnexplained*addedNodes)
 	}
-	return math.Exp(slow.LogRuntime-fast.LogRuntime) > limit*max(cores(fast)/cores(slow), 1)
+	return math.Exp(slow.LogRuntime-fast.LogRuntime) > limit
 }
 
 // wasSlowByChance reports whether a slow size says nothing against a fast one. If the job crashed for want of resources,

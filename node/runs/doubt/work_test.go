@@ -45,6 +45,27 @@ func TestWhichSizesAreTooFast(t *testing.T) {
 	}
 }
 
+// A job that shuffles or spills is limited by its nodes' disks and links, as on the real clusters of Flora.
+func TestMoreNodesWithTheSameCoresExplainAFasterDataJob(t *testing.T) {
+	on := func(machineType string, nodes int, seconds float64) model.Point {
+		const totalCores = 128
+		perNode := float64(totalCores / nodes)
+		return model.Point{
+			Configuration: model.Configuration{MachineType: machineType, ScaleOut: nodes},
+			Resources:     model.Resources{VCPUs: perNode, MemoryGiB: perNode}, LogRuntime: math.Log(seconds), OK: 1,
+		}
+	}
+	for name, c := range map[string]struct {
+		onManyNodes float64
+		style       model.Style
+		isSuspect   bool
+	}{"a sort": {811, model.Caching, false}, "an early crash": {200, model.Caching, true}, "a job that only computes": {811, model.ComputeBound, true}} {
+		if work, _ := judge([]model.Point{on("fat", 4, 5547), on("thin", 16, c.onManyNodes)}, c.style); (len(work.Suspects) > 0) != c.isSuspect {
+			t.Errorf("%s: the suspects are %v", name, work.Suspects)
+		}
+	}
+}
+
 func TestEqualRuntimesAreADoubtOnlyOnVeryDifferentSizes(t *testing.T) {
 	for name, c := range map[string]struct {
 		points               []model.Point
