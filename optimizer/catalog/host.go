@@ -39,6 +39,9 @@ func ParseHost(name string) (_ Host, ok bool) {
 // IsOnHost reports whether a machine type is a [Host], or a part of one.
 func IsOnHost(machineType string) bool { return hostName.MatchString(NodeOf(machineType)) }
 
+// SharesMemory reports whether the sizes of a machine type are ranks, or the cores of a [Host]. More of them bring no memory.
+func SharesMemory(machineType string) bool { return machineType == "rank" || IsOnHost(machineType) }
+
 // HostFramework returns the framework that is assumed for a program on a [Host]. It depends on nothing but the
 // name, so that all who name one program share one model. A well-known simulation keeps the label that it has on clusters.
 func HostFramework(algorithm string) string {

@@ -53,7 +53,7 @@ func didSameWork(runs []model.Run) bool {
 	byCPU := func(a, b model.Run) int { return cmp.Compare(a.Use.CPUSeconds, b.Use.CPUSeconds) }
 	least, most := slices.MinFunc(completed, byCPU), slices.MaxFunc(completed, byCPU)
 	machineType, limit := most.Configuration.MachineType, EqualRatio
-	if countsThreads := machineType == "rank" || catalog.IsOnHost(machineType); countsThreads && most.Configuration.ScaleOut > least.Configuration.ScaleOut {
+	if catalog.SharesMemory(machineType) && most.Configuration.ScaleOut > least.Configuration.ScaleOut {
 		limit = maxContention
 	}
 	return most.Use.CPUSeconds <= limit*least.Use.CPUSeconds

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/scaling"
+	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/cluster"
 	"github.com/karasu-project/karasu/optimizer/sizing/forecast"
@@ -190,6 +191,9 @@ func (t tuner) probe(candidates []model.Configuration) (_ model.Configuration, f
 	j, from := t.job, t.decision.Incumbent
 	if j.Logged() || t.guard.OnSlurm {
 		return model.Configuration{}, false // its logs or Slurm would show a lack of memory
+	}
+	if catalog.SharesMemory(from.MachineType) {
+		return model.Configuration{}, false
 	}
 	if j.Latest.Unconfirmed || t.decision.Misses > 0 {
 		return model.Configuration{}, false // a probe is a gamble, so it waits until the job runs reliably
