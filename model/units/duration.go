@@ -122,3 +122,18 @@ func InSeconds(v float64, unit time.Duration) float64 {
 	}
 	return v * unit.Seconds()
 }
+
+// Days writes a long duration as 4d6h, 50d or 3.1y. The result is false for under 100 hours, which read better as hours.
+func Days(seconds float64) (text string, isLong bool) {
+	hours := seconds / time.Hour.Seconds()
+	switch {
+	case hours >= 1000*24:
+		return fmt.Sprintf("%.3gy", hours/(365*24)), true
+	case hours >= 1000:
+		return fmt.Sprintf("%.0fd", hours/24), true
+	case hours >= 100:
+		whole := int(math.Round(hours))
+		return fmt.Sprintf("%dd%dh", whole/24, whole%24), true
+	}
+	return "", false
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/units"
 )
 
 // Finding is a fact about a job.
@@ -43,7 +44,11 @@ func (f Finding) With(remedy string, settings ...Setting) Finding {
 
 // Seconds formats a runtime.
 func Seconds(s float64) string {
-	d := time.Duration(min(s, 10*model.MaxRuntime.Seconds()) * float64(time.Second))
+	s = min(s, 10*model.MaxRuntime.Seconds())
+	if days, isLong := units.Days(s); isLong {
+		return days
+	}
+	d := time.Duration(s * float64(time.Second))
 	switch {
 	case d >= 10*time.Second:
 		return d.Round(time.Second).String()
