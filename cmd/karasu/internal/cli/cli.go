@@ -131,7 +131,12 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	if slices.Equal(args, []string{"--version"}) { // as many programs have it
 		args = []string{"version"}
 	}
-	command, err := parser.Parse(joinNegative(withReader(parser.Model.Node, args)))
+	completed, err := withReader(parser.Model.Node, args)
+	if err != nil {
+		cmdutil.Complain(stderr, "%v", err)
+		return cmdutil.ExitUsage
+	}
+	command, err := parser.Parse(joinNegative(completed))
 	if isGroup(err, args) {
 		command, err = parser.Parse(append(args, "--help"))
 	}

@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/karasu-project/karasu/node/base/terminal"
 )
 
 // readers has the command that imports a table with each extension.
@@ -15,22 +19,26 @@ var readers = map[string]string{
 	".parquet": "parquet", ".xlsx": "xlsx",
 }
 
-// withReader turns karasu import FILE into the command for the extension of its first table.
-func withReader(app *kong.Node, args []string) []string {
+// withReader turns karasu import FILE into the command for the extension of its first table. It refuses a file with another extension.
+func withReader(app *kong.Node, args []string) ([]string, error) {
 	rest := withoutGlobalFlags(args)
 	if len(rest) < 2 || rest[0] != "import" {
-		return args
+		return args, nil
 	}
 	at := len(args) - len(rest) + 1
+	var unknown error
 	for _, word := range withoutGlobalFlags(rest[1:]) {
 		if subcommand(subcommand(app, "import"), word) != nil {
-			break
+			return args, nil
 		}
 		if reader := readers[extensionOf(word)]; reader != "" && !strings.HasPrefix(word, "-") {
-			return slices.Insert(slices.Clone(args), at, reader)
+			return slices.Insert(slices.Clone(args), at, reader), nil
+		}
+		if file, err := os.Stat(word); err == nil && file.Mode().IsRegular() {
+			unknown = fmt.Errorf("%[1]s lacks the extension of a table; name its format, as in karasu import csv %[1]s (see: karasu import --help)", terminal.ShellWord(word))
 		}
 	}
-	return args
+	return args, unknown
 }
 
 // extensionOf ignores that of a compression.

@@ -38,7 +38,7 @@ type searchRunCmd struct {
 	MinRuns      int                 `help:"Make at least this many trials, even if they are not expected to pay off." placeholder:"N"`
 	Repeats      int                 `help:"Run each size that decides the result this many times, even if the search has ended. Default: 1." placeholder:"N" default:"1"`
 	MaxCost      cmdutil.USD         `help:"Limit on the cost of all trials in USD. A script also needs --stoppable or --no-stoppable. Default: no trial starts after 50 for each version of the job." placeholder:"USD"`
-	MaxCoreHours *float64            `help:"The same limit in core hours, for machines without prices. Default: no limit." placeholder:"HOURS"`
+	MaxCoreHours *float64            `help:"Like --max-cost, but in core hours, for machines without prices. Default: no limit." placeholder:"HOURS"`
 	Parallel     int                 `help:"Number of trials that run at once. Default: 1." placeholder:"N" default:"1"`
 	Exclude      []string            `help:"Machine types on which no trial is started, such as busy ones, named as in --machine-types." placeholder:"NAMES"`
 	Stoppable    *bool               `help:"Stop a trial that cannot win or reaches the cost limit. Ending the command must end its job. Default: only for Slurm jobs, and spark-submit in client mode." negatable:""`
