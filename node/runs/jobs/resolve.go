@@ -16,7 +16,7 @@ type Resolved struct {
 }
 
 // Resolve completes the labels and the dataset that a command states. What it states wins, then the workload that a search
-// or the user has chosen, and then the job's latest run. found is false if no run has the stated labels.
+// or the user has chosen, and then the job's latest run, on the stated dataset if it has any. found is false if no run has the stated labels.
 func (j Job) Resolve(stated model.Workload) (_ Resolved, found bool) {
 	w, found := j.Identify(stated)
 	return Resolved{w, j.RunsOf(w)}, found
@@ -29,6 +29,10 @@ func (j Job) Identify(stated model.Workload) (_ model.Workload, found bool) {
 		j.chosen = nil
 	}
 	matching := slices.DeleteFunc(history.Wrap(j.Runs), func(r *history.Run) bool { return !sameTopic(stated, r.Workload) || !j.MayBeCurrent(&r.Run) })
+	hasOtherDataset := func(r *history.Run) bool { return r.Workload.Dataset != stated.Dataset }
+	if onDataset := slices.DeleteFunc(slices.Clone(matching), hasOtherDataset); stated.Dataset != "" && len(onDataset) > 0 {
+		matching = onDataset
+	}
 	standing := j.standing()
 	for _, r := range matching {
 		r.Verdict = standing(&r.Run)
