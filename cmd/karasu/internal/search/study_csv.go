@@ -23,6 +23,9 @@ func (f csvFlag) writeCSV(s *karasuv1.Scaling) error {
 	if f.CSV == "" {
 		return nil
 	}
+	if f.CSV == "-" {
+		return cmdutil.Usagef("--csv needs the name of a file, because the answer takes the standard output")
+	}
 	points := report.MeasuredPoints(s)
 	if len(points) == 0 {
 		return cmdutil.Usagef("--csv saves the table of a study, so it needs completed runs and the goal --efficiency")
