@@ -34,7 +34,7 @@ func withReader(app *kong.Node, args []string) ([]string, error) {
 		if reader := readers[extensionOf(word)]; reader != "" && !strings.HasPrefix(word, "-") {
 			return slices.Insert(slices.Clone(args), at, reader), nil
 		}
-		if file, err := os.Stat(word); err == nil && file.Mode().IsRegular() {
+		if file, err := os.Stat(word); err == nil && file.Mode().IsRegular() { //nolint:gosec // the user has named the file
 			unknown = fmt.Errorf("%[1]s lacks the extension of a table; name its format, as in karasu import csv %[1]s (see: karasu import --help)", terminal.ShellWord(word))
 		}
 	}
