@@ -83,21 +83,18 @@ func Spread(points []model.Point) float64 {
 	return math.Exp(slices.MaxFunc(completed, byRuntime).LogRuntime - slices.MinFunc(completed, byRuntime).LogRuntime)
 }
 
-// isTooFast reports whether a size is faster than another by far more than its added cores explain. For example, 8 nodes
-// may be six times as fast as 4, and 4 three times as fast as 8. A data job may gain much more if the other size has less
-// memory. It also gains from more nodes with the same cores in all, because each has its own disk and link.
+// isTooFast reports whether a size is faster than another by far more than its added cores or nodes explain. For example,
+// 8 nodes may be six times as fast as 4, and 4 three times as fast as 8. Nodes count even if the cores stay the same, because
+// each has its own memory bus, disk and link. A data job may gain much more if the other size has less memory.
 func isTooFast(fast, slow model.Point, style model.Style) bool {
 	if !areComparable(fast, slow) {
 		return false
 	}
-	addedCores := max(cores(fast)/cores(slow), 1)
-	limit := maxUnexplained * addedCores
-	if isDataJob := style != model.ComputeBound && fast.Configuration.MachineType != "rank"; isDataJob { // whatever its labels, that is no data framework
-		if hasLessMemory(slow, fast) {
-			limit = maxCachingCliff * addedCores
-		}
-		addedNodes := float64(fast.Configuration.ScaleOut) / float64(slow.Configuration.ScaleOut)
-		limit = max(limit, maxUnexplained*addedNodes)
+	addedCores, addedNodes := max(cores(fast)/cores(slow), 1), float64(fast.Configuration.ScaleOut)/float64(slow.Configuration.ScaleOut)
+	limit := maxUnexplained * max(addedCores, addedNodes)
+	isDataJob := style != model.ComputeBound && fast.Configuration.MachineType != "rank" // whatever its labels, that is no data framework
+	if isDataJob && hasLessMemory(slow, fast) {
+		limit = max(limit, maxCachingCliff*addedCores)
 	}
 	return math.Exp(slow.LogRuntime-fast.LogRuntime) > limit
 }

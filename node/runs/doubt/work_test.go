@@ -45,8 +45,8 @@ func TestWhichSizesAreTooFast(t *testing.T) {
 	}
 }
 
-// A job that shuffles or spills is limited by its nodes' disks and links, as on the real clusters of Flora.
-func TestMoreNodesWithTheSameCoresExplainAFasterDataJob(t *testing.T) {
+// A job can be limited by its nodes' disks, links or memory buses, as on the real clusters of Flora and PB3Opt.
+func TestMoreNodesWithTheSameCoresExplainAFasterJob(t *testing.T) {
 	on := func(machineType string, nodes int, seconds float64) model.Point {
 		const totalCores = 128
 		perNode := float64(totalCores / nodes)
@@ -59,7 +59,7 @@ func TestMoreNodesWithTheSameCoresExplainAFasterDataJob(t *testing.T) {
 		onManyNodes float64
 		style       model.Style
 		isSuspect   bool
-	}{"a sort": {811, model.Caching, false}, "an early crash": {200, model.Caching, true}, "a job that only computes": {811, model.ComputeBound, true}} {
+	}{"a sort": {811, model.Caching, false}, "an early crash": {200, model.Caching, true}, "a simulation": {811, model.ComputeBound, false}} {
 		if work, _ := judge([]model.Point{on("fat", 4, 5547), on("thin", 16, c.onManyNodes)}, c.style); (len(work.Suspects) > 0) != c.isSuspect {
 			t.Errorf("%s: the suspects are %v", name, work.Suspects)
 		}
