@@ -29,6 +29,13 @@ func (n namespace) person(name string) person {
 	return p
 }
 
+// start waits for this very daemon. Until it has taken over, one that was started on demand may answer instead.
+func (p person) start() {
+	p.t.Helper()
+	p.launch()
+	p.eventually("the daemon of "+p.home+" is ready", func() bool { return strings.Contains(p.log.String(), "msg=ready") })
+}
+
 // with returns the same user in a session with a further variable.
 func (p person) with(variable string) person {
 	session := *p.organisation

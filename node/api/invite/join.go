@@ -159,7 +159,7 @@ func (p *Plan) call(ctx context.Context, check bool) (*karasuv1.JoinResponse, er
 		return nil, err
 	}
 	if raw, err = p2p.GuestCall(ctx, t.key, psk, t.Issuer, raw); errors.Is(err, p2p.ErrRejected) {
-		return nil, errUnknown
+		return nil, fmt.Errorf("%w, unless that daemon is just restarting", errUnknown)
 	} else if err != nil {
 		advice := cmp.Or(p2p.ProxyAdvice(t.Issuer.Addrs), "check that its daemon is running and its port is open")
 		if t.NeedsPSK {
