@@ -29,9 +29,9 @@ func (j Job) Identify(stated model.Workload) (_ model.Workload, found bool) {
 		j.chosen = nil
 	}
 	matching := slices.DeleteFunc(history.Wrap(j.Runs), func(r *history.Run) bool { return !sameTopic(stated, r.Workload) || !j.MayBeCurrent(&r.Run) })
-	hasOtherDataset := func(r *history.Run) bool { return r.Workload.Dataset != stated.Dataset }
-	if onDataset := slices.DeleteFunc(slices.Clone(matching), hasOtherDataset); stated.Dataset != "" && len(onDataset) > 0 {
-		matching = onDataset
+	hasDataset := func(r *history.Run) bool { return r.Workload.Dataset == stated.Dataset }
+	if stated.Dataset != "" && slices.ContainsFunc(matching, hasDataset) {
+		matching = slices.DeleteFunc(matching, func(r *history.Run) bool { return !hasDataset(r) })
 	}
 	standing := j.standing()
 	for _, r := range matching {
