@@ -2,9 +2,8 @@ package spark
 
 import (
 	"bytes"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // The events that are read, with the fields that are used of each. Names are those of

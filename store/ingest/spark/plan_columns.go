@@ -2,10 +2,9 @@ package spark
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"strconv"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
