@@ -46,7 +46,7 @@ func newOrganisation(t *testing.T, name string, config string) *organisation {
 // newHome names a home that is to be initialised.
 func newHome(t *testing.T, name string) *organisation {
 	t.Helper()
-	dependOnProduct(t)
+	clitest.DependOnProduct(t, manualRoot)
 	// Paths of unix sockets are short, so the homes are too.
 	dir, err := os.MkdirTemp("", "k-")
 	if err != nil {
