@@ -1,4 +1,4 @@
-package transfer_test
+package api_test
 
 import (
 	"context"
@@ -29,8 +29,8 @@ func topic(algorithm string) model.Topic {
 	return model.Topic{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: algorithm}
 }
 
-// site is an organisation with a host on loopback, a commons and an exchange.
-type site struct {
+// organisation has a host on loopback, a commons and an exchange.
+type organisation struct {
 	transfer.Service
 	t       *testing.T
 	network *p2p.Network
@@ -43,9 +43,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func newSite(t *testing.T, o exchange.Options) *site {
+func newOrganisation(t *testing.T, o exchange.Options) *organisation {
 	t.Helper()
-	s := &site{t: t, Service: transfer.Service{Held: func() bool { return false }, AwaitPublication: func(context.Context) error { return nil }}}
+	s := &organisation{t: t, Service: transfer.Service{Held: func() bool { return false }, AwaitPublication: func(context.Context) error { return nil }}}
 	s.NeverLeft = func(commons.Held) bool { return false }
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	must(t, err)
@@ -68,7 +68,7 @@ func newSite(t *testing.T, o exchange.Options) *site {
 }
 
 // sign signs the next revision under a key.
-func (s *site) sign(topic model.Topic, key string, kind karasuv1.RecordKind, body []byte, created time.Time) *commons.Record {
+func (s *organisation) sign(topic model.Topic, key string, kind karasuv1.RecordKind, body []byte, created time.Time) *commons.Record {
 	s.t.Helper()
 	r, err := s.Signer.Seal(&karasuv1.Record{
 		Topic: topic.String(), Kind: kind, Key: key, Revision: s.Commons.NextRevision(s.Signer.Writer(), topic, key),
@@ -80,7 +80,7 @@ func (s *site) sign(topic model.Topic, key string, kind karasuv1.RecordKind, bod
 
 func pseudonym(workload int) string { return fmt.Sprintf("%032x", workload) }
 
-func (s *site) summary(topic model.Topic, workload int, created time.Time) *commons.Record {
+func (s *organisation) summary(topic model.Topic, workload int, created time.Time) *commons.Record {
 	s.t.Helper()
 	body, err := commons.MarshalBody(commons.EncodeSummary(model.Summary{Topic: topic, Pseudonym: pseudonym(workload), Points: []model.Point{{
 		Configuration: model.Configuration{MachineType: "m5.xlarge", ScaleOut: 4}, Resources: model.Resources{VCPUs: 4, MemoryGiB: 16}, OK: 3,
@@ -89,18 +89,18 @@ func (s *site) summary(topic model.Topic, workload int, created time.Time) *comm
 	return s.sign(topic, commons.SummaryKey(pseudonym(workload)), karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY, body, created)
 }
 
-func (s *site) retraction(topic model.Topic, workload int) *commons.Record {
+func (s *organisation) retraction(topic model.Topic, workload int) *commons.Record {
 	s.t.Helper()
 	return s.sign(topic, commons.SummaryKey(pseudonym(workload)), karasuv1.RecordKind_RECORD_KIND_RETRACTION, nil, time.Now())
 }
 
-func (s *site) publish(r *commons.Record) *commons.Record {
+func (s *organisation) publish(r *commons.Record) *commons.Record {
 	s.t.Helper()
 	must(s.t, s.Exchange.Publish(s.t.Context(), []*commons.Record{r}))
 	return r
 }
 
-func (s *site) export() [][]byte {
+func (s *organisation) export() [][]byte {
 	s.t.Helper()
 	res, err := s.ExportRecords(s.t.Context(), connect.NewRequest(&karasuv1.ExportRecordsRequest{}))
 	must(s.t, err)
@@ -108,7 +108,7 @@ func (s *site) export() [][]byte {
 }
 
 // load imports envelopes and counts them by result.
-func (s *site) load(envelopes ...[]byte) map[string]uint32 {
+func (s *organisation) load(envelopes ...[]byte) map[string]uint32 {
 	s.t.Helper()
 	res, err := s.ImportRecords(s.t.Context(), connect.NewRequest(&karasuv1.ImportRecordsRequest{Envelopes: envelopes}))
 	must(s.t, err)
@@ -120,7 +120,7 @@ func (s *site) load(envelopes ...[]byte) map[string]uint32 {
 }
 
 // revisions returns the stored revision under each author and key.
-func (s *site) revisions() map[string]uint64 {
+func (s *organisation) revisions() map[string]uint64 {
 	out := map[string]uint64{}
 	for _, h := range s.Commons.Held(nil) {
 		out[h.Author.String()+h.Key] = h.Revision
@@ -130,8 +130,8 @@ func (s *site) revisions() map[string]uint64 {
 
 func TestImportUsesTheValidatorAndQuotas(t *testing.T) {
 	t.Parallel()
-	from := newSite(t, exchange.Options{})
-	to := newSite(t, exchange.Options{Patterns: []string{"*/*/kmeans"}, Quotas: exchange.Quotas{RecordsPerAuthor: 3}})
+	from := newOrganisation(t, exchange.Options{})
+	to := newOrganisation(t, exchange.Options{Patterns: []string{"*/*/kmeans"}, Quotas: exchange.Quotas{RecordsPerAuthor: 3}})
 	kmeans, now := topic("kmeans"), time.Now()
 	forged := slices.Clone(from.summary(kmeans, 9, now).Envelope)
 	forged[len(forged)-1] ^= 1
@@ -158,7 +158,7 @@ func TestImportUsesTheValidatorAndQuotas(t *testing.T) {
 
 func TestExportRevealsNothingOfOthers(t *testing.T) {
 	t.Parallel()
-	s, member := newSite(t, exchange.Options{}), newSite(t, exchange.Options{})
+	s, member := newOrganisation(t, exchange.Options{}), newOrganisation(t, exchange.Options{})
 	s.load(member.summary(topic("secret"), 1, time.Now()).Envelope)
 	list, err := commons.MarshalBody(commons.EncodeMembership(&commons.Membership{
 		Circle: "research", Revision: 1, Members: []commons.Member{{Organisation: member.Signer.Host(), Role: karasuv1.Role_ROLE_MEMBER}},
@@ -204,9 +204,9 @@ func TestSitesConverge(t *testing.T) {
 }
 
 func checkConvergence(t *testing.T, rng *random.Rand) {
-	sites := make([]*site, 4)
+	sites := make([]*organisation, 4)
 	for i := range sites {
-		sites[i] = newSite(t, exchange.Options{ForwardsImported: i == 0})
+		sites[i] = newOrganisation(t, exchange.Options{ForwardsImported: i == 0})
 	}
 	gateway, behindGateway := sites[0], sites[1]
 	must(t, behindGateway.network.Connect(t.Context(), gateway.network.Addrs()[0].String()))

@@ -1,13 +1,15 @@
-package cmdutil
+package cli
 
 import (
 	"bytes"
 	"os"
 	"testing"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 )
 
 func TestNoProgressWithoutTerminal(t *testing.T) {
-	if IsTerminal(&bytes.Buffer{}) {
+	if cmdutil.IsTerminal(&bytes.Buffer{}) {
 		t.Error("a buffer is called a terminal")
 	}
 	f, err := os.Create(t.TempDir() + "/f")
@@ -15,7 +17,7 @@ func TestNoProgressWithoutTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = f.Close() }()
-	if IsTerminal(f) {
+	if cmdutil.IsTerminal(f) {
 		t.Error("a file is called a terminal")
 	}
 }

@@ -1,10 +1,11 @@
-package site
+package api_test
 
 import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/node/api/site"
 	"github.com/karasu-project/karasu/node/base/users"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -19,7 +20,7 @@ func TestAProgramNamesNoColleagueOrTheirJobs(t *testing.T) {
 		OwnCurves: []*karasuv1.TopicCurve{{Workload: "md"}},
 		Outliers:  []*karasuv1.OutlyingWorkload{{Workload: "md"}, ofPeer},
 	}}}
-	confine, err := Service{}.Confine(users.With(t.Context(), "ada"), &karasuv1.DescribeTopicRequest{Topic: "gromacs"})
+	confine, err := site.Service{}.Confine(users.With(t.Context(), "ada"), &karasuv1.DescribeTopicRequest{Topic: "gromacs"})
 	if err != nil {
 		t.Fatal(err)
 	}
