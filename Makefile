@@ -10,17 +10,17 @@ export RAPID_SEED ?= 1
 
 # The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
 # save time and cost little memory. Benchmarks keep Go's default.
-build vet lint lint-actions generate test test-all race race-daemon compat homes kubernetes: export GOGC ?= 400
+build vet lint lint-actions generate test test-long journeys race race-daemon compat homes kubernetes: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 6GiB
 
-.PHONY: ci tidy fmt vet lint lint-web generate generated test test-all race demo fuzz bench build kubernetes compat reference
+.PHONY: ci tidy fmt vet lint lint-web generate generated test test-long test-all race demo fuzz bench build kubernetes compat reference
 
 # The steps of make ci and .ci/run. Two of them need the right to create network namespaces.
 IF_NAMESPACES = $(shell unshare --net true 2>/dev/null && echo $(1))
 # After the checks, .ci/run runs the next two groups side by side, since each often waits or uses one core.
 # The Slurm tests run alone, because they measure their jobs' runtimes.
 CI_CHECKS = tidy fmt version generated lint lint-web lint-actions
-CI_SUITE = test-all skips race-daemon kubernetes
+CI_SUITE = test test-long skips race-daemon kubernetes
 CI_SYSTEMS = data-test python airflow compat spark $(call IF_NAMESPACES,life)
 CI_ALONE = $(call IF_NAMESPACES,slurm)
 CI_STEPS = $(CI_CHECKS) $(CI_SUITE) $(CI_SYSTEMS) $(CI_ALONE)
@@ -90,28 +90,44 @@ PARALLEL ?= $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 # The time limit of one package's tests. It only ends tests that hang, so it suits a slow machine.
 TEST_TIMEOUT ?= 2h
 
-# go test, followed by a list of the skipped tests and their reasons.
-GOTESTSUM = $(call TOOL,test) gotestsum --jsonfile bin/$@.json -- -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
+TEST_FLAGS = -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
 
 # The packages and tests of scripts/long-tests.txt, and the statistical replays among them.
-LONG_PACKAGES = $(shell grep '^\./' scripts/long-tests.txt)
+ALL_PACKAGES = $(shell go list -e ./...)
+LONG_PACKAGES = $(filter $(shell go list -e $(shell grep '^\./' scripts/long-tests.txt)),$(ALL_PACKAGES))
 LONG_TESTS = $(shell awk '/^(Test|Fuzz)/ { print $$1 }' scripts/long-tests.txt)
 REPLAYS = $(shell awk '/^(Test|Fuzz)/ && $$2 == "replay" { print $$1 }' scripts/long-tests.txt)
 # Turns names such as TestA and TestB/case into a pattern for -run and -skip.
 PATTERN = $(shell echo $(1) | sed 's|/|$$/^|g; s/ /$$|^/g; s/.*/^&$$/')
 
+QUICK_PACKAGES = $(filter-out $(LONG_PACKAGES),$(ALL_PACKAGES))
+# The quick packages that declare one of LONG_TESTS. Linking the others again would take minutes.
+MIXED_PACKAGES = $(shell go list -f '{{range .TestGoFiles}}{{$$.Dir}}/{{.}} {{end}}{{range .XTestGoFiles}}{{$$.Dir}}/{{.}} {{end}}' $(QUICK_PACKAGES) | \
+	xargs grep -lw $(foreach test,$(LONG_TESTS),-e '^func $(firstword $(subst /, ,$(test)))') | xargs dirname | sort -u | xargs go list)
+
 # The quick tests.
 test:
-	@$(GOTESTSUM) -skip '$(call PATTERN,$(LONG_TESTS))' $(filter-out $(shell go list -e $(LONG_PACKAGES)),$(shell go list -e ./...))
+	@scripts/gotest test $(TEST_FLAGS) -skip '$(call PATTERN,$(LONG_TESTS))' $(QUICK_PACKAGES)
 
-# The quick and the long tests in one run, which links each package once.
-test-all:
-	@$(GOTESTSUM) ./...
+# Exactly the tests that make test omits.
+test-long:
+	@scripts/gotest test-long-named $(TEST_FLAGS) -run '$(call PATTERN,$(LONG_TESTS))' $(MIXED_PACKAGES)
+	@scripts/gotest test-long-packages $(TEST_FLAGS) $(LONG_PACKAGES)
 
-# Fails if the latest make test-all skipped a test for a reason that is not listed.
+test-all: test test-long
+
+# Fails if the latest make test or make test-long skipped a test for a reason that is not listed.
 .PHONY: skips
 skips:
-	go run ./scripts/skips scripts/allowed-skips.txt bin/test-all.json
+	go run ./scripts/skips scripts/allowed-skips.txt bin/test.json bin/test-long-named.json bin/test-long-packages.json
+
+# The generated journeys and lives, with more seeds than make test-long takes. Run it before a release.
+.PHONY: journeys
+JOURNEYS = TestGeneratedChanges TestMeasuringAgain TestChangingAnOption TestJourneysOfAdvice TestJourneysOfAScript \
+	TestLivesOfAJobThatOverwritesItsOutput TestLivesOfAJobThatCrashesUnseen
+journeys:
+	@scripts/gotest journeys $(TEST_FLAGS) -run '$(call PATTERN,$(JOURNEYS))' ./cmd/karasu/e2e \
+		-args -changes 22 -again 12 -option-journeys 3 -advice-journeys 6 -script-journeys 4 -overwriting-lives 12 -crashing-lives 10
 
 # The programs, the schema, the homes and a peer of the latest release.
 compat:
@@ -137,15 +153,15 @@ kubernetes:
 	scripts/kubernetes/build
 	test -x $(KUBEFLOW)/bin/pip || python3 -m venv $(KUBEFLOW)
 	$(KUBEFLOW)/bin/pip install --quiet --disable-pip-version-check --no-deps -r scripts/kubernetes/kubeflow-requirements.txt
-	KARASU_KUBEFLOW=$(KUBEFLOW)/bin/python KARASU_REQUIRE_KUBERNETES=1 go test -race ./node/training/kubernetes
-	KARASU_REQUIRE_KUBERNETES=1 go test -run TestTrainingOnACluster ./cmd/karasu/internal/cli
-	go test -run '^TestChart' ./cmd/karasu/e2e
+	KARASU_KUBEFLOW=$(KUBEFLOW)/bin/python KARASU_REQUIRE_KUBERNETES=1 scripts/gotest kubernetes -race ./node/training/kubernetes
+	KARASU_REQUIRE_KUBERNETES=1 scripts/gotest kubernetes-cli -run TestTrainingOnACluster ./cmd/karasu/internal/cli
+	scripts/gotest chart -run '^TestChart' ./cmd/karasu/e2e
 
 # Tuning and the printed checkpoint code on real Spark, on loopback. Needs Java 25.
 .PHONY: spark
 spark:
 	venv=$$(scripts/python/environment scripts/checkpoint/requirements.txt) && PATH=$$venv/bin:$$PATH KARASU_SPARK=$$venv/bin \
-		go test -p 1 -count=1 -timeout 30m -run 'OnSpark/job.py' ./cmd/karasu/e2e ./node/checkpoint
+		scripts/gotest spark -p 1 -count=1 -timeout 30m -run 'OnSpark/job.py' ./cmd/karasu/e2e ./node/checkpoint
 
 # Searches and tuned runs on real Slurm, in network namespaces. Needs root, and installs Debian's packages.
 # The tests mostly wait for their jobs, so many run at once. They measure real seconds, which more load would distort.
@@ -153,8 +169,8 @@ spark:
 SLURM_TESTS ?= ^TestSlurm
 slurm:
 	scripts/slurm-packages
-	KARASU_SLURM=1 KARASU_REQUIRE_NAMESPACES=1 $(call TOOL,test) gotestsum --format testname --packages ./cmd/karasu/e2e \
-		-- -count=1 -timeout 30m -parallel 16 -run '$(SLURM_TESTS)' -args $(SLURM_FLAGS)
+	KARASU_SLURM=1 KARASU_REQUIRE_NAMESPACES=1 GOTESTSUM_FORMAT=testname \
+		scripts/gotest slurm -count=1 -timeout 30m -parallel 16 -run '$(SLURM_TESTS)' ./cmd/karasu/e2e -args $(SLURM_FLAGS)
 
 # The same on Slurm 24.11, with the cases that CI has no time for.
 .PHONY: slurm-current
@@ -182,14 +198,14 @@ huggingface: build
 # iproute2, nftables and dnsmasq.
 .PHONY: life
 life:
-	KARASU_LIFE=1 KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLifeOf' ./cmd/karasu/e2e
+	KARASU_LIFE=1 KARASU_REQUIRE_NAMESPACES=1 GOTESTSUM_FORMAT=standard-verbose scripts/gotest life -count=1 -run '^TestLifeOf' ./cmd/karasu/e2e
 
-# Everything once more under the race detector, but for long replays of one goroutine each.
+# Everything once more under the race detector, but for the scorecard and the long replays of one goroutine each.
 # The detector would keep each process for a second at its end.
-RACE ?= ./...
-GORACE_TEST = GORACE=atexit_sleep_ms=10 go test -race -short -skip '$(call PATTERN,$(REPLAYS))' -timeout $(TEST_TIMEOUT) -parallel $(PARALLEL)
+RACE ?= $(filter-out %/cmd/karasu/scorecard,$(ALL_PACKAGES))
+GORACE_TEST = GORACE=atexit_sleep_ms=10 scripts/gotest $@ -race -short -skip '$(call PATTERN,$(REPLAYS))' $(TEST_FLAGS)
 race:
-	$(GORACE_TEST) $(RACE)
+	@$(GORACE_TEST) $(RACE)
 
 # The same for the daemon and the state that its requests share, which is what CI has time for.
 # The advisor's other tests compute for minutes, on one request at a time.
