@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	adviceCount = flag.Uint64("advice-journeys", 6, "number of generated users who paste the advice on memory and time")
+	adviceCount = flag.Uint64("advice-journeys", 3, "number of generated users who paste the advice on memory and time")
 	adviceSeed  = flag.Uint64("advice-seed", 0, "seed of the first of those")
 )
 

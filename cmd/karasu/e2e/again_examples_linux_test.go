@@ -257,6 +257,7 @@ var againExamples = map[string]func(*career){
 }
 
 func TestExamplesOfMeasuringAgain(t *testing.T) {
+	t.Parallel()
 	for name, example := range againExamples {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

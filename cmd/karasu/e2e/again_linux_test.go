@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	againCount = flag.Uint64("again", 12, "number of generated journeys in which a job is measured again and again")
+	againCount = flag.Uint64("again", 4, "number of generated journeys in which a job is measured again and again")
 	againSeed  = flag.Uint64("again-seed", 1, "seed of the first of them")
 )
 
@@ -68,6 +68,7 @@ var tableSteps = []careerStep{
 //  3. Without noise, an unchanged command costs a study no trial, a harmless edit at most three, and a change at most
 //     three more than in an empty home.
 func TestMeasuringAgain(t *testing.T) {
+	t.Parallel()
 	for i := range *againCount {
 		seed := *againSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

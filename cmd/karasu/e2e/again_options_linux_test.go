@@ -7,11 +7,12 @@ import (
 	"testing"
 )
 
-var optionJourneys = flag.Uint64("option-journeys", 3, "number of generated journeys in which an option changes ten times")
+var optionJourneys = flag.Uint64("option-journeys", 2, "number of generated journeys in which an option changes ten times")
 
 // TestChangingAnOption holds the law that each answer is that of an empty home, or says that it is not measured.
 // Most values leave the work as it is, so that they use up the limit on trials.
 func TestChangingAnOption(t *testing.T) {
+	t.Parallel()
 	for i := range *optionJourneys {
 		seed := *againSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -201,6 +201,7 @@ var changeExamples = map[string]func(*changingJob){
 const produceMD = "run --job md -- sh md.sh {nodes}"
 
 func TestExamplesOfChanges(t *testing.T) {
+	t.Parallel()
 	for name, example := range changeExamples {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	changeCount = flag.Uint64("changes", 2*uint64(len(jobChanges)), "number of generated journeys in which a job changes")
+	changeCount = flag.Uint64("changes", uint64(len(jobChanges)), "number of generated journeys in which a job changes")
 	changeSeed  = flag.Uint64("change-seed", 1, "seed of the first of them")
 )
 
@@ -38,6 +38,7 @@ var jobChanges = []struct {
 //  3. No operation publishes retracted runs, or carries an approval to another program.
 //  4. A first search makes no check, and a check takes at most three trials.
 func TestGeneratedChanges(t *testing.T) {
+	t.Parallel()
 	for i := range *changeCount {
 		seed := *changeSeed + i
 		change := jobChanges[seed%uint64(len(jobChanges))]

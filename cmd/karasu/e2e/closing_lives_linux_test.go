@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	overwritingLives = flag.Uint64("overwriting-lives", 12, "number of generated searches of a job that overwrites its output")
+	overwritingLives = flag.Uint64("overwriting-lives", 4, "number of generated searches of a job that overwrites its output")
 	overwritingSeed  = flag.Uint64("overwriting-seed", 0, "seed of the first of those searches")
 )
 

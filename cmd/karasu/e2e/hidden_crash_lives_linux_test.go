@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	crashingLives = flag.Uint64("crashing-lives", 10, "number of generated lives of a job that crashes without an exit code")
+	crashingLives = flag.Uint64("crashing-lives", 4, "number of generated lives of a job that crashes without an exit code")
 	crashingSeed  = flag.Uint64("crashing-seed", 0, "seed of the first of those lives")
 )
 

@@ -60,12 +60,14 @@ type journey struct {
 //  3. recommend, --format and karasu run name the same size or say why not, and the job finishes on it.
 //  4. Runs that nobody has confirmed are not published.
 func TestGeneratedJourneys(t *testing.T) {
+	t.Parallel()
 	for i := range *journeyCount {
 		runJourney(t, *journeySeed+i)
 	}
 }
 
 func TestJourneysAtTheirLimits(t *testing.T) {
+	t.Parallel()
 	const (
 		repeatUnderQuota      = 2009
 		importBeyondTimeLimit = 3062

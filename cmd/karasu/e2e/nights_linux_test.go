@@ -237,6 +237,7 @@ func TestAFailedFirstNightNamesRerunAndTheNextHasTheOwnSize(t *testing.T) {
 
 // Each of these searches shows nothing of what the job does in production, where it sends invoices and then fails.
 func TestAJobSendsItsInvoicesOnce(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ send, searchIn string }{
 		"trial-variable": {send: `[ -n "$KARASU_TRIAL" ] || echo invoice >>sent`},
 		"dry-run":        {send: `[ -e dry-run ] || echo invoice >>sent`},

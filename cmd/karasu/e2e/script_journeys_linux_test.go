@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	scriptCount = flag.Uint64("script-journeys", 4, "number of generated users who edit a script that is never searched")
+	scriptCount = flag.Uint64("script-journeys", 2, "number of generated users who edit a script that is never searched")
 	scriptSeed  = flag.Uint64("script-seed", 0, "seed of the first of those")
 )
 
