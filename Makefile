@@ -179,18 +179,19 @@ slurm-current:
 	scripts/slurm-current $(MAKE) slurm SLURM_FLAGS=-all-slurm-cases
 
 # Short trials of real PyTorch Lightning on real Slurm. Needs micromamba too. CI omits it, because PyTorch takes 2 GB.
+# Here and for Hugging Face, Python is the newest for which conda-forge has PyTorch.
 .PHONY: lightning
-LIGHTNING ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/lightning-2.6.6
+LIGHTNING ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/lightning-2.6.6-python3.14
 lightning:
 	scripts/slurm-packages
-	test -x $(LIGHTNING)/bin/python || micromamba create -qy -p $(LIGHTNING) -c conda-forge python=3.12 pytorch-cpu pytorch-lightning=2.6.6 rich tqdm
+	test -x $(LIGHTNING)/bin/python || micromamba create -qy -p $(LIGHTNING) -c conda-forge python=3.14 pytorch-cpu pytorch-lightning=2.6.6 rich tqdm
 	KARASU_SLURM=1 KARASU_LIGHTNING=$(LIGHTNING) KARASU_REQUIRE_NAMESPACES=1 go test -count=1 -v -run '^TestLightning' ./cmd/karasu/e2e
 
 # Plans for a real Hugging Face job with evaluations, under torchrun on CPUs. Needs micromamba, iproute2 and user namespaces.
 .PHONY: huggingface
-HUGGINGFACE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/huggingface
+HUGGINGFACE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/huggingface-python3.14
 huggingface: build
-	test -x $(HUGGINGFACE)/bin/python || micromamba create -qy -p $(HUGGINGFACE) -c conda-forge python=3.12 pytorch-cpu transformers accelerate
+	test -x $(HUGGINGFACE)/bin/python || micromamba create -qy -p $(HUGGINGFACE) -c conda-forge python=3.14 pytorch-cpu transformers accelerate
 	PYTHONPATH=$(CURDIR)/scripts/python unshare -rn sh -c 'ip link set lo up && $(HUGGINGFACE)/bin/python -B scripts/python/examples/huggingface_check.py --karasu bin/karasu'
 	PYTHONPATH=$(CURDIR)/scripts/python GLOO_SOCKET_IFNAME=lo unshare -rn sh -c 'ip link set lo up && $(HUGGINGFACE)/bin/python -B -m torch.distributed.run --nproc-per-node 2 --master-addr 127.0.0.1 scripts/python/examples/huggingface_batches.py'
 

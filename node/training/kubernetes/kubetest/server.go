@@ -51,7 +51,7 @@ func binaries(t *testing.T) string {
 	if dir == "" {
 		cache, err := os.UserCacheDir()
 		if err == nil {
-			dir = filepath.Join(cache, "karasu", "kubernetes-1.35.4")
+			dir = filepath.Join(cache, "karasu", "kubernetes-1.38.0")
 		}
 	}
 	for _, name := range []string{"kube-apiserver", "etcd"} {
