@@ -39,6 +39,7 @@ func scriptParams(dir, source string) testscript.Params {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("KARASU_HOME", e.WorkDir+"/k")
 			e.Setenv("GOGC", clitest.CommandGOGC)
+			e.Setenv("KARASU_DAEMON_TIMEOUT", clitest.DaemonTimeout)
 			// The race detector would keep each of hundreds of commands for a second at its end.
 			e.Setenv("GORACE", "atexit_sleep_ms=10 "+os.Getenv("GORACE"))
 			root, err := filepath.Abs(source)

@@ -77,6 +77,10 @@ func (g *Growing) Await(t *testing.T, text string) {
 // Patience is how long tests wait for what must come; a busy machine takes its time.
 const Patience = 2 * time.Minute
 
+// DaemonTimeout is the KARASU_DAEMON_TIMEOUT of the commands that tests start. By default, karasu run goes on without
+// a daemon that has taken 1.5 seconds, so a busy machine would change the size of its job.
+const DaemonTimeout = "1m"
+
 // PricesAsOf is the day on which the commands that tests start judge the age of prices.
 const PricesAsOf = "2026-12-31"
 
