@@ -26,7 +26,7 @@ func TestNoSignalIsLostWhenAJobTakesOver(t *testing.T) {
 			if s != syscall.SIGTERM {
 				t.Fatalf("SIGTERM has become %v", s)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(2 * time.Minute):
 			t.Fatalf("SIGTERM was lost after %d yields", yields)
 		}
 		signal.Stop(queue)

@@ -7,7 +7,9 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
@@ -87,22 +89,26 @@ func TestFrameBounds(t *testing.T) {
 // TestSlowPeerIsCut checks that a session with a peer that trickles data ends after the grace period, even
 // if every single frame arrives in time.
 func TestSlowPeerIsCut(t *testing.T) {
-	a, b := net.Pipe()
-	defer func() { _, _ = a.Close(), b.Close() }()
-	go func() {
-		// Trickle small valid frames until the pipe is closed.
-		for {
-			if _, err := protodelim.MarshalTo(b, &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Want{Want: &karasuv1.SyncWant{Ids: make([]byte, 32)}}}); err != nil {
-				return
+	synctest.Test(t, func(t *testing.T) {
+		a, b := net.Pipe()
+		var peer sync.WaitGroup
+		defer peer.Wait()
+		defer func() { _, _ = a.Close(), b.Close() }()
+		peer.Go(func() {
+			// Trickle small valid frames until the pipe is closed.
+			for {
+				if _, err := protodelim.MarshalTo(b, &karasuv1.SyncFrame{Frame: &karasuv1.SyncFrame_Want{Want: &karasuv1.SyncWant{Ids: make([]byte, 32)}}}); err != nil {
+					return
+				}
+				time.Sleep(5 * time.Millisecond)
 			}
-			time.Sleep(5 * time.Millisecond)
+		})
+		f := newFramer(a, 50*time.Millisecond)
+		_, err := f.readTurn(func(*karasuv1.SyncFrame) error { return nil })
+		if !errors.Is(err, ErrTooSlow) {
+			t.Errorf("error %v", err)
 		}
-	}()
-	f := newFramer(a, 50*time.Millisecond)
-	_, err := f.readTurn(func(*karasuv1.SyncFrame) error { return nil })
-	if !errors.Is(err, ErrTooSlow) {
-		t.Errorf("error %v", err)
-	}
+	})
 }
 
 // FuzzRangeTurns feeds arbitrary bytes to the initiator or the responder of the range protocol.

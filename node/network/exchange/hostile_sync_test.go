@@ -142,20 +142,29 @@ func TestRawBytesOnTheSyncStream(t *testing.T) {
 	eventually(t, "failed sessions", func() bool { return b.ex.Stats().SyncsFailed == 3 })
 }
 
-// TestSlowLoris checks that a node ends the session of a peer that stalls in the middle of a frame, and
-// serves other peers in the meantime.
-func TestSlowLoris(t *testing.T) {
+// stall begins a session with a node, and stops in the middle of its first frame.
+func (h *hostile) stall(n *node) network.Stream {
+	h.t.Helper()
+	h.connect(n)
+	s := h.open(n)
+	if _, err := s.Write([]byte{0x20}); err != nil {
+		h.t.Fatal(err)
+	}
+	return s
+}
+
+func TestAStalledSessionIsEnded(t *testing.T) {
+	b := startNode(t, func(o *Options) { o.FrameTimeout = 100 * time.Millisecond })
+	waitForEnd(t, newHostile(t).stall(b))
+	eventually(t, "counted as slow", func() bool { return b.ex.Stats().Rejected[TooSlow] > 0 })
+}
+
+func TestAStalledSessionHoldsUpOnlyItsPeer(t *testing.T) {
 	a := startNode(t, nil)
-	// The timeout must be long enough to open a second stream while the first is stalled, even on a busy
-	// machine.
-	b := startNode(t, func(o *Options) { o.FrameTimeout = 3 * time.Second })
+	b := startNode(t, func(o *Options) { o.FrameTimeout = time.Hour })
 	r := b.publish(pagerank, 1)
 	m := newHostile(t)
-	m.connect(b)
-	s := m.open(b)
-	if _, err := s.Write([]byte{0x20}); err != nil {
-		t.Fatal(err)
-	}
+	m.stall(b)
 	eventually(t, "the session began", func() bool {
 		b.ex.mu.Lock()
 		defer b.ex.mu.Unlock()
@@ -171,8 +180,6 @@ func TestSlowLoris(t *testing.T) {
 	}
 	a.connect(b)
 	eventually(t, "others are served", func() bool { return a.holds(r) })
-	waitForEnd(t, s)
-	eventually(t, "counted as slow", func() bool { return b.ex.Stats().Rejected[TooSlow] > 0 })
 }
 
 // TestRateOfSessions checks that a peer that opens sessions too quickly is refused with the reason
