@@ -14,17 +14,18 @@ func TestProductionKeepsAnUncomparedBaseline(t *testing.T) {
 		target                        string
 		isResultBetter                bool
 	}{
-		"the result is better":   {2, 4, "", true},
+		"the result is better":   {1, 2, "", true},
 		"the baseline is better": {4, 1, "", false},
-		"there is no result":     {4, 1, " --target 3s", false},
+		"there is no result":     {400, 1, " --target 5m", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newLocalHome(t, "lab", "[catalog]\nfile = 'machines.csv'\n")
 			writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,new,4,16,1\nlab,old,4,16,1.02\n")
 			o.start()
-			script := writeFile(t, t.TempDir(), "job.sh", fmt.Sprintf(`case $1 in new) sleep %d ;; old) sleep %d ;; esac`, c.trialSeconds, c.baselineSeconds))
-			user, command := person{organisation: o}, " --no-detached -- sh "+script+" {machine_type} {nodes}"
+			const seconds = `case $1${KARASU_TRIAL:+-trial} in new-trial) seconds=%d ;; old*) seconds=%d ;; *) seconds=1 ;; esac; `
+			script := writeFile(t, t.TempDir(), "job.sh", fmt.Sprintf(seconds, c.trialSeconds, c.baselineSeconds)+statesSeconds)
+			user, command := person{organisation: o}, " -- sh "+script+" {machine_type} {nodes}"
 			search := "search run --job etl --infrastructure lab --framework mpi --algorithm flow --nodes 1 --baseline 1xold --max-runs 1" + c.target + command
 			if hasNoResult := c.target != ""; hasNoResult {
 				user.types(search, "", 1, "before it could measure its baseline")
@@ -53,8 +54,8 @@ func TestASearchNamesTheRunsThatItIgnores(t *testing.T) {
 	o := newLocalHome(t, "lab", "[catalog]\nfile = 'machines.csv'\n")
 	writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,new,4,16,1\nlab,old,4,16,1.02\n")
 	o.start()
-	script := writeFile(t, t.TempDir(), "job.sh", `case $1 in new) sleep 1 ;; old) sleep 2 ;; esac`)
-	user, command := person{organisation: o}, " --no-detached -- sh "+script+" {machine_type} {nodes}"
+	script := writeFile(t, t.TempDir(), "job.sh", `case $1 in new) seconds=1 ;; old) seconds=2 ;; esac; `+statesSeconds)
+	user, command := person{organisation: o}, " -- sh "+script+" {machine_type} {nodes}"
 	const labels = " --infrastructure lab --framework mpi --algorithm flow"
 	search := "search run --job etl" + labels + " --nodes 1 --baseline 1xold --max-runs 1" + command
 	user.types("run --job etl --infrastructure lab --baseline 1xold"+command, "", 0, "etl on 1xold")

@@ -159,9 +159,10 @@ func (j *changingJob) splitIntoSeries() {
 }
 
 func (j *changingJob) reuseName() {
+	script := writeFile(j.t, j.t.TempDir(), "nightly.sh", "seconds=1.$1; "+statesSeconds)
 	produce := func() {
 		for range 3 {
-			j.line("run --job md --baseline 4xm5.xlarge " + j.labels() + " --no-detached -- sleep 1.{nodes}")
+			j.line("run --job md --baseline 4xm5.xlarge " + j.labels() + " -- sh " + script + " {nodes}")
 		}
 	}
 	produce()
@@ -220,9 +221,9 @@ func TestAJobChangesAtASite(t *testing.T) {
 // testNewVersion runs on real Slurm.
 func testNewVersion(_ *testing.T, u *slurmUser) {
 	const study = "--efficiency 70% --nodes 1,2 -- sbatch md.sh"
-	u.script("sleep $((5 + 6 / SLURM_JOB_NUM_NODES))")
+	u.script("seconds=$((5 + 6 / SLURM_JOB_NUM_NODES))", statesSeconds)
 	u.search(study).ends(0)
-	u.script("sleep $((44 / SLURM_JOB_NUM_NODES))")
+	u.script("seconds=$((44 / SLURM_JOB_NUM_NODES))", statesSeconds)
 	u.search(study).ends(0, "version 2 begins", "Result: 2xbatch")
 	u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 2xbatch")
 }

@@ -19,7 +19,7 @@ func threadedStudy(t *testing.T, job string, flags ...string) []string {
 	if machine.This().Cores < 2 {
 		t.Skip("needs two cores")
 	}
-	const script = `while read -r _ _ _ _ _ _ _ _ _ _ _ _ _ user system _ </proc/$$/stat && [ $((user + system)) -lt 25 ]; do :; done
+	const script = computesBriefly + `
 		echo "0.$((38 / ($1 > 1 ? 2 : 1) + 2))" >"$KARASU_RUNTIME_FILE"`
 	return slices.Concat([]string{"search", "run", "--job", job, "--efficiency", "70%"}, flags, []string{"--", "sh", "-c", script, "sh", "{ranks}"})
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,12 +14,8 @@ import (
 var binary string
 
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == "xz" {
-		imitateXZ(os.Args[1:])
-		return
-	}
 	dir, err := os.MkdirTemp("", "karasu-e2e-")
-	if err != nil {
+	if err := errors.Join(err, os.Setenv("KARASU_DAEMON_TIMEOUT", clitest.DaemonTimeout)); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

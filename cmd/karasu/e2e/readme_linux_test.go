@@ -2,13 +2,13 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 )
 
@@ -31,67 +31,37 @@ func TestManualReadmeIsShortAndLeadsWithAResult(t *testing.T) {
 	}
 }
 
+// backupScript stands in for the README's job. It keeps a core busy for each rank, and states a hundredth of the runtimes shown.
+const backupScript = `#!/bin/sh
+for _ in $(seq "$1"); do ` + computesBriefly + ` & done
+wait
+case $1 in 1) echo 0.463 ;; 2) echo 0.278 ;; esac >"$KARASU_RUNTIME_FILE"
+`
+
 // The example prints what the README shows.
 func TestManualFirstExampleInTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
 	}
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	e, _ := firstExample(t)
 	s := &session{terminal: inTerminal}
-	fmt.Fprintf(&s.script, "cd; mkdir bin; ln -s %q bin/xz; PATH=$PWD/bin:$PATH; taskset -pc %s $$ >/dev/null\n", self, twoCores(t))
-	s.script.WriteString(`printf '#!/bin/sh\nxz -kf -T"$1" data.tar\n' >backup.sh; chmod +x backup.sh` + "\n")
+	script := writeFile(t, t.TempDir(), "backup.sh", backupScript)
+	fmt.Fprintf(&s.script, "cd; install %q .; taskset -pc %s $$ >/dev/null\n", script, twoCores(t))
 	s.add(example{commands: e.commands})
 	s.run(t)
-	if got := s.outputs[0]; !printsWhatIsShown(got, strings.Join(e.shown, "\n")) {
-		t.Errorf("the README shows:\n%s\nbut the command prints:\n%s", strings.Join(e.shown, "\n"), got)
+	if d := cmp.Diff(comparableLines(strings.Join(e.shown, "\n")), comparableLines(s.outputs[0])); d != "" {
+		t.Errorf("the command prints something else (-README +printed):\n%s", d)
 	}
 }
 
-// printsWhatIsShown compares the outputs of two studies, apart from their measured figures and a new home's
-// greeting. A study that other work has disturbed adds notes, and may have measured neither cores nor memory.
-func printsWhatIsShown(printed, shown string) bool {
-	varying := `(?m)\r|^karasu: created a personal home.*\n(?: .*\n)*|(^\dxrank) +\d.*(?:iB|%(?: +[\d.]+)?)`
-	isDisturbed := strings.Contains(printed, "other work")
-	if isDisturbed {
-		varying += `| +BUSY CORES| +MEMORY`
-	}
-	linesOf := func(text string) []string {
-		text = regexp.MustCompile(varying).ReplaceAllString(text, "$1")
-		return strings.FieldsFunc(regexp.MustCompile(` +`).ReplaceAllString(text, " "), func(r rune) bool { return r == '\n' })
-	}
-	got, want := linesOf(printed), linesOf(shown)
-	if !isDisturbed {
-		return slices.Equal(got, want)
-	}
-	for _, line := range got {
-		if len(want) > 0 && line == want[0] {
-			want = want[1:]
-		}
-	}
-	return len(want) == 0
-}
-
-func TestManualFirstExampleIsComparedUnderAnyLoad(t *testing.T) {
-	t.Parallel()
-	const header, note = "SIZE  EFFICIENCY", "other work slowed the trials\n"
-	const shown = header + "  BUSY CORES  MEMORY\n2xrank  83%  1.5  259 MiB  <\nResult: 2 ranks\n"
-	for printed, want := range map[string]bool{
-		header + "  BUSY CORES    MEMORY\r\n2xrank  98%  2.0  1.2 GiB  <\r\nResult: 2 ranks\r\n": true,
-		header + "  MEMORY\n2xrank  98%  40 MiB  <\n" + note + "Result: 2 ranks\n":               true,
-		header + "  BUSY CORES\n2xrank  98%  2.0  <\n" + note + "Result: 2 ranks\n":              true,
-		header + "\n2xrank  98%  <\n" + note + "Result: 2 ranks\n":                               true,
-		header + "\n2xrank  98%  <\n" + note + "Result: 1 rank\n":                                false,
-		header + "\n2xrank  98%  <\nResult: 2 ranks\n":                                           false,
-	} {
-		if got := printsWhatIsShown(printed, shown); got != want {
-			t.Errorf("the comparison gives %t for:\n%s", got, printed)
-		}
-	}
+// comparableLines returns a study's output without a new home's greeting, and with an X for each figure that depends on
+// the job's length or on the machine. The speed-up and the efficiency remain.
+func comparableLines(text string) []string {
+	text = regexp.MustCompile(`(?m)\r|^karasu: created a personal home.*\n(?: .*\n)*`).ReplaceAllString(text, "")
+	text = regexp.MustCompile(` +`).ReplaceAllString(text, " ")
+	text = regexp.MustCompile(`(?m)^(\dxrank \d+) \S+ \S+ (\S+ \d+%) [\d.]+ [\d.]+ .iB`).ReplaceAllString(text, "$1 X X $2 X X")
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
 }
 
 // twoCores lists two of the processors that the test may use, as taskset reads them.

@@ -15,7 +15,7 @@ import (
 
 // wrap returns the arguments that run a command as the job "render".
 func wrap(command ...string) []string {
-	return append(strings.Fields("run --job render --target 1h --baseline 16xm5.xlarge --no-detached --daemon-timeout 1m --"), command...)
+	return append(strings.Fields("run --job render --target 1h --baseline 16xm5.xlarge --no-detached --"), command...)
 }
 
 // heldJob is a wrapped job that runs until its input is closed.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
 
 // siteAPI is the configuration of a site's daemon.
@@ -40,7 +42,7 @@ func (o *organisation) userToken(name string) string {
 func (o *organisation) siteUser(name string) person {
 	p := person{organisation: newHome(o.t, name)}
 	p.inside = []string{
-		"env", "-i", "HOME=" + p.home, "PATH=" + os.Getenv("PATH"),
+		"env", "-i", "HOME=" + p.home, "PATH=" + os.Getenv("PATH"), "KARASU_DAEMON_TIMEOUT=" + clitest.DaemonTimeout,
 		"KARASU_API=http://" + o.listener("serving the API"), "KARASU_TOKEN=" + o.userToken(name),
 	}
 	return p

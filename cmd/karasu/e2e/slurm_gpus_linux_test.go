@@ -136,7 +136,7 @@ func TestSlurmComparesGPUs(t *testing.T) {
 		u.begin("recommend --job md --target 50m --objective core-hours --format sbatch").ends(0, "--partition=p-a100")
 	})
 	c.user("bill-in-production", func(t *testing.T, u *slurmUser) {
-		u.script(strings.Replace(oneGPU, "mixed", "p-v100", 1), "case $SLURMD_NODENAME in a*) sleep 6 ;; *) sleep 12 ;; esac")
+		u.script(strings.Replace(oneGPU, "mixed", "p-v100", 1), "case $SLURMD_NODENAME in a*) seconds=6 ;; *) seconds=12 ;; esac", statesSeconds)
 		u.search("--machine-types p-v100,p-a100 --unit gpu --nodes 1 --min-runs 2 --no-stoppable -- sbatch md.sh").ends(0, "Result: 1xp-v100", "p-a100-4cpu-1gpu, ok")
 		for range 2 {
 			u.begin("run --job md --target 5m -- sbatch --wait md.sh").ends(0, "md on 1xp-v100")
