@@ -87,8 +87,8 @@ func TestAStatedLimitHolds(t *testing.T) {
 		t.Fatalf("a refused search has left %s", files)
 	}
 	user.types(search+"--stoppable"+script, "", 1, "the limit for all trials is $10.00", "1 stopped")
-	if files, _ := filepath.Glob(dir + "/job.sh.*"); len(files) != 1 {
-		t.Errorf("the stopped trial has left %s", files)
+	if _, err := os.Stat(dir + "/job.sh.ended"); err == nil {
+		t.Error("the stopped trial has gone on to its end")
 	}
 
 	// A compiled program on this machine needs no flag. The limit is one core second.

@@ -182,19 +182,15 @@ func TestACommandWaitsForAStartingDaemon(t *testing.T) {
 	t.Parallel()
 	o := newLocalHome(t, "slow", "")
 	starting := filepath.Join(o.home, "starting")
-	if err := os.WriteFile(starting, []byte("40"), 0o600); err != nil { // as a daemon that is loading its records does
-		t.Fatal(err)
-	}
-	launched := make(chan struct{})
-	time.AfterFunc(4*time.Second, func() {
-		o.launch()
-		close(launched)
+	reportProgress := func() { writeFile(t, o.home, "starting", "40") } // as a daemon that is loading its records does
+	reportProgress()
+	status := skyUser{organisation: o}.start([]string{"status"})
+	o.eventually("the command shows the progress", func() bool {
+		reportProgress()
+		return strings.Contains(status.output.String(), "loaded 40%")
 	})
-	_, errs, code := o.run("status")
-	<-launched
-	if code != 0 || !strings.Contains(errs, "loaded 40%") {
-		t.Errorf("exit code %d: %s", code, errs)
-	}
+	o.launch()
+	status.ends(0)
 	o.stop()
 	killedAt := time.Now().Add(-time.Minute)
 	if err := os.WriteFile(starting, nil, 0o600); err != nil || os.Chtimes(starting, killedAt, killedAt) != nil {
