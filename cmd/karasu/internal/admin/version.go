@@ -46,7 +46,7 @@ func version() string {
 const devel = "(devel)"
 
 // latestRelease is set by scripts/release/version, together with the Python package's and the chart's.
-const latestRelease = "0.16.0"
+const latestRelease = "0.17.0"
 
 // versionOf is the module's version, or, where the build has none, the commit.
 func versionOf(info *debug.BuildInfo) string {
