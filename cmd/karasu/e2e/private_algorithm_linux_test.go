@@ -54,13 +54,15 @@ func TestASitesUserNamesASlurmJobAfterItsSearch(t *testing.T) {
 }
 
 func TestReleasedSearchOfAnInventedNameStaysPublished(t *testing.T) {
-	withRelease(t, "0.16.0", func(t *testing.T, _ release, o *organisation) {
-		o.configure("released", "")
+	withKeptRelease(t, "0.16.0", func(t *testing.T, r release, o *organisation) {
+		before := used(r, func() string {
+			o.configure("released", "")
+			o.start()
+			o.must(pricedSearch("falcon", "project-falcon")...)
+			o.must("share", "publish")
+			return o.must("records", "list", "--topic", "aws-ec2/*/*", "--json")
+		}, o)
 		o.start()
-		o.must(pricedSearch("falcon", "project-falcon")...)
-		o.must("share", "publish")
-		before := o.must("records", "list", "--topic", "aws-ec2/*/*", "--json")
-		o.upgrade()
 		o.must(pricedSearch("hawk", "project-hawk")...)
 		o.must("share", "publish")
 		if after := o.must("records", "list", "--topic", "aws-ec2/*/*", "--json"); after != before || !strings.Contains(before, "project-falcon") {

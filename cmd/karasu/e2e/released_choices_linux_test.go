@@ -10,7 +10,7 @@ import (
 const byAlias = "topics show spark/terasort"
 
 func TestReleasedChoicesAndReceipts(t *testing.T) {
-	sinceRelease(t, "0.5.0", testChoicesAndReceipts, "0.5.0", "0.15.0")
+	sinceRelease(t, "0.5.0", testChoicesAndReceipts, andLater("0.5.0", "0.15.0")...)
 }
 
 func testChoicesAndReceipts(t *testing.T, r release, o *organisation) {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestReleasedHoldsOutlastAnUpgrade(t *testing.T) {
-	sinceRelease(t, "0.11.0", testHoldsOutlastAnUpgrade, "0.11.0", "0.12.0", "0.15.0")
+	sinceRelease(t, "0.11.0", testHoldsOutlastAnUpgrade, andLater("0.11.0", "0.12.0", "0.15.0")...)
 }
 
 // testHoldsOutlastAnUpgrade checks that an upgrade publishes no further job, and neither does a later start.

@@ -9,7 +9,7 @@ import (
 
 // Release 0.11.0 added versions, former names, probation and decisions.json.
 func TestReleasedJobsKeepTheirState(t *testing.T) {
-	sinceRelease(t, "0.11.0", testJobsKeepTheirState, "0.11.0", "0.15.0")
+	sinceRelease(t, "0.11.0", testJobsKeepTheirState, andLater("0.11.0", "0.15.0")...)
 }
 
 func testJobsKeepTheirState(t *testing.T, r release, released *organisation) {

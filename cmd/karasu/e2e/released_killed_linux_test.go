@@ -27,7 +27,7 @@ type phase struct {
 }
 
 func TestReleasedHomeSurvivesKillsOfItsMigration(t *testing.T) {
-	sinceRelease(t, "0.1.0", testKilledMigration, "0.1.0", "0.7.0", "0.15.0")
+	withMigratedReleases(t, testKilledMigration, andLater("0.1.0", "0.7.0", "0.15.0")...)
 }
 
 // testKilledMigration compares a home whose upgrade is killed again and again with a copy whose upgrade is not.
@@ -64,7 +64,7 @@ func testKilledMigration(t *testing.T, r release, o *organisation) {
 	if r.isKept && r.version == "0.15.0" { // today's binary restores the backup, and migrates that too
 		expectCPUsAsAllocations(t, was.Runs)
 	}
-	covers(t, "rolled back", was.Runs, killed.rollBack(released).answer("runs list"), true)
+	covers(t, "rolled back", was.Runs, killed.rollBack(r, released).answer("runs list"), true)
 }
 
 // useWhatNeedsMigrating starts a release's daemon, and gives each migration that applies to the release some data.

@@ -158,7 +158,7 @@ func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, r release, o *organi
 }
 
 func TestReleasedDaemonRollsBackOnlyFromTheAutomaticBackup(t *testing.T) {
-	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+	withLastMigratedRelease(t, func(t *testing.T, r release, o *organisation) {
 		released := o.program
 		writeFile(t, o.home, "machines.csv", "cloud,machine_type,vcpus,memory_gib,usd_per_hour\nlab,rack-a,32,128,1.25\n")
 		o.configure("released", "[catalog]\nfile = 'machines.csv'\n")
@@ -175,7 +175,7 @@ func TestReleasedDaemonRollsBackOnlyFromTheAutomaticBackup(t *testing.T) {
 
 		o.program = released
 		person{organisation: o}.types("daemon", "", 5, "private/4")
-		old := o.rollBack(released)
+		old := o.rollBack(r, released)
 		for query, answer := range want {
 			covers(t, "rolled back: "+query, answer, old.answer(query), true)
 		}

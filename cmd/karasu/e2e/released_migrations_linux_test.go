@@ -157,7 +157,7 @@ func TestReleasedHoldsOfADowngradeOutlastTheUpgrade(t *testing.T) {
 }
 
 func TestReleasedRestoreRefusesABackupOfAMigratedHome(t *testing.T) {
-	withLatestRelease(t, func(t *testing.T, _ release, o *organisation) {
+	withLastMigratedRelease(t, func(t *testing.T, _ release, o *organisation) {
 		old, file := newHome(t, "old"), filepath.Join(t.TempDir(), "backup.tar.gz")
 		old.program = o.program
 		o.start()
@@ -167,5 +167,31 @@ func TestReleasedRestoreRefusesABackupOfAMigratedHome(t *testing.T) {
 			t.Errorf("the release exits with %d: %s", code, errs)
 		}
 		old.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
+	})
+}
+
+// A change of the format that [lastMigrated] does not state yet fails here.
+func TestReleasedDaemonOpensAHomeThatNeededNoMigration(t *testing.T) {
+	withUnmigratedReleases(t, func(t *testing.T, _ release, o *organisation) {
+		released := o.program
+		o.start()
+		o.importSweep("earlier", "m5.xlarge", 3000)
+		o.upgrade()
+		o.importSweep("later", "m5.xlarge", 4000)
+		want := o.answer("runs list")
+		o.backUp()
+		o.stop()
+		if _, err := os.Stat(filepath.Join(o.home, "before-migration.tar.gz")); err == nil {
+			t.Fatal("the home was migrated, so raise lastMigrated")
+		}
+
+		restored := newHome(t, "restored")
+		o.program, restored.program = released, released
+		restored.must("restore", o.backupFile())
+		for name, home := range map[string]*organisation{"opened again": o, "restored": restored} {
+			home.start()
+			covers(t, name, want, home.answer("runs list"), true)
+			home.stop()
+		}
 	})
 }

@@ -29,7 +29,9 @@ func testPersonalHome(t *testing.T, _ release, o *organisation) {
 	cron.types("import csv -", kmeansRuns("job1"), 3, cron.home+"/scratch/karasu")
 }
 
-func TestReleasedSite(t *testing.T) { sinceRelease(t, "0.7.0", testUsersAndDoubts, "0.7.0", "0.15.0") }
+func TestReleasedSite(t *testing.T) {
+	sinceRelease(t, "0.7.0", testUsersAndDoubts, andLater("0.7.0", "0.15.0")...)
+}
 
 // testUsersAndDoubts upgrades a site on which each of two users has a doubtful job, one of which is approved.
 func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
@@ -46,7 +48,7 @@ func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 		s := object{"records": float64(o.status().OwnRecords)}
 		for name := range tokens {
 			user := as(name, client)
-			s[name] = object{"runs": user.answer("runs list"), "in doubt": user.answer("recommend --job md").(object)["doubts"] != nil}
+			s[name] = object{"runs": user.answer("runs list")}
 		}
 		return s
 	}
@@ -65,6 +67,9 @@ func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 	}, o)
 	tokens = was.Tokens
 	want := was.State
+	for name := range tokens {
+		delete(want[name].(object), "in doubt") // archives up to 0.15.0 have it, but it is true for every job
+	}
 	if want["records"] != 2.0 {
 		t.Fatalf("the release has published %v records, want those of one job", want["records"])
 	}
@@ -73,6 +78,9 @@ func testUsersAndDoubts(t *testing.T, r release, o *organisation) {
 		covers(t, "with the released client", want, state(released), true)
 	}
 	covers(t, "upgraded", want, state(binary), true)
+	if approved, other := as("ada", binary).hasDoubt("md"), as("bo", binary).hasDoubt("md"); approved || !other {
+		t.Errorf("the approved job has a doubt: %t; the other has one: %t", approved, other)
+	}
 }
 
 func TestReleasedUnitsAndCommands(t *testing.T) { sinceRelease(t, "0.7.0", testUnitAndCommand) }

@@ -79,5 +79,5 @@ func TestReleasedSearchIsInTheFirstBackup(t *testing.T) {
 		w.restore()
 		w.types(optionsOfMD, "", 0, "--cpus-per-task=")
 		w.types(resumeMD+submitMD, "", 0, "resuming after 2 trials", "Result: 4xmain-1cpu")
-	}, "0.7.0", "0.15.0")
+	}, andLater("0.7.0", "0.15.0")...)
 }

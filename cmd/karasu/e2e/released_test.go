@@ -3,107 +3,10 @@ package e2e
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/karasu-project/karasu/cmd/karasu/internal/clitest"
 )
-
-// release is a version of Karasu. scripts/compat/build puts its binary in $KARASU_RELEASED/VERSION.
-type release struct {
-	version string
-	// isKept is true if a test has no such binary, and gets what the release did from [used].
-	isKept bool
-}
-
-var versions = []string{
-	"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0",
-	"0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0", "0.16.0",
-}
-
-// isLatest reports whether programs and peers of a release must still work.
-func (r release) isLatest() bool { return r.version == versions[len(versions)-1] }
-
-// isBefore reports whether a release is older than a version. As strings, 0.10.0 would be older than 0.4.0.
-func (r release) isBefore(version string) bool {
-	return clitest.CompareVersions(r.version, version) < 0
-}
-
-// releaseTest gets a home that the release's binary has initialised and runs on.
-type releaseTest func(*testing.T, release, *organisation)
-
-// sinceRelease runs a test for the releases from a version on. Without their binaries, it runs for those whose homes
-// are kept, and the test must then call [used].
-func sinceRelease(t *testing.T, version string, test releaseTest, kept ...string) {
-	t.Helper()
-	withReleases(t, versions[slices.Index(versions, version):], kept, test)
-}
-
-// withRelease is [sinceRelease] for what only one release did.
-func withRelease(t *testing.T, version string, test releaseTest) {
-	t.Helper()
-	withReleases(t, []string{version}, nil, test)
-}
-
-// withKeptRelease is [withRelease] for a test whose homes are kept.
-func withKeptRelease(t *testing.T, version string, test releaseTest) {
-	t.Helper()
-	withReleases(t, []string{version}, []string{version}, test)
-}
-
-// withLatestRelease is [sinceRelease] for programs and live peers, of which only the latest release's are supported.
-func withLatestRelease(t *testing.T, test releaseTest) {
-	t.Helper()
-	withRelease(t, versions[len(versions)-1], test)
-}
-
-// chooseReleases returns those for which a test runs now. make compat builds only the latest, and make compat-all every one.
-func chooseReleases(t *testing.T, all, kept []string) (chosen []release) {
-	hasBinaries := os.Getenv("KARASU_RELEASED") != ""
-	if *keepsHomes {
-		all = kept
-	}
-	for _, version := range all {
-		_, err := os.Stat(programOf(version))
-		switch isRequired := os.Getenv("KARASU_ALL_RELEASES") != ""; {
-		case hasBinaries && (err == nil || isRequired):
-			chosen = append(chosen, release{version: version})
-		case !hasBinaries && slices.Contains(kept, version) && hasTestClock():
-			chosen = append(chosen, release{version: version, isKept: true})
-		}
-	}
-	if len(chosen) == 0 {
-		t.Skip("needs a release's binary: run make compat, or make compat-all for an earlier release")
-	}
-	return chosen
-}
-
-func programOf(version string) string {
-	return filepath.Join(os.Getenv("KARASU_RELEASED"), version, "karasu")
-}
-
-func withReleases(t *testing.T, all, kept []string, test releaseTest) {
-	t.Helper()
-	chosen := chooseReleases(t, all, kept)
-	t.Parallel()
-	for _, r := range chosen {
-		t.Run(r.version, func(t *testing.T) {
-			if _, err := os.Stat(archiveOf(t)); err == nil && *keepsHomes {
-				t.Skip("its homes are kept already")
-			}
-			t.Parallel()
-			o := newHome(t, "released")
-			if !r.isKept {
-				o.program = programOf(r.version)
-			}
-			o.must("init", "--org", "released", "--local", "--listen", "/ip4/127.0.0.1/tcp/0")
-			test(t, r, o)
-		})
-	}
-}
 
 // upgrade replaces a running daemon by that of the working tree.
 func (o *organisation) upgrade() {
@@ -243,15 +146,15 @@ func (o *organisation) useFirstFeatures() {
 }
 
 func testHomeAndBackup(t *testing.T, r release, o *organisation) {
+	const advice = "recommend --job kept --target 20m --machine-types m5.xlarge" + sortLabels
 	released := o.program
 	// Stored data keeps its values; computed answers keep their keys.
 	queries := map[string]bool{
 		"runs list": true, "jobs list": true, "search list": true,
 		"status": false, "topics": false, "share preview": false, "doctor": false,
 		"search status --job searched": false, "elastic status cnn": false,
-		"catalog list --infrastructure aws-ec2":                                    false,
-		"recommend --job kept --target 20m --machine-types m5.xlarge" + sortLabels: false,
-		"predict --job kept --machine-type m5.xlarge --nodes 10":                   false,
+		"catalog list --infrastructure aws-ec2": false, advice: false,
+		"predict --job kept --machine-type m5.xlarge --nodes 10": false,
 	}
 	if r.version != "0.1.0" {
 		maps.Copy(queries, map[string]bool{"share retract": true, "analyze": false, "analyze --job kept": false})
@@ -286,6 +189,9 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 		for query, values := range queries {
 			covers(t, name+": "+query, want[query], byMachineType(home.answer(query)), values)
 		}
+		if !r.isBefore(firstWithKeptSizes) {
+			covers(t, name+": the advised size", firstSizeIn(want[advice]), firstSizeIn(home.answer(advice)), true)
+		}
 		if s := home.status(); s.PeerID != before.PeerID || s.Runs != before.Runs || s.OwnRecords != before.OwnRecords {
 			t.Errorf("%s: status %+v, was %+v", name, s, before)
 		}
@@ -293,16 +199,36 @@ func testHomeAndBackup(t *testing.T, r release, o *organisation) {
 		home.must("fsck")
 	}
 
-	covers(t, "rolled back", want["runs list"], o.rollBack(released).answer("runs list"), true)
+	covers(t, "rolled back", want["runs list"], o.rollBack(r, released).answer("runs list"), true)
 }
 
-// rollBack restores the automatic backup of an upgraded home into another folder, and starts a release on that.
-// For a kept release, today's binary stands in.
-func (o *organisation) rollBack(released string) *organisation {
+// firstSizeIn returns the size that the JSON of recommend names first.
+func firstSizeIn(advice any) any {
+	return advice.(object)["predictions"].([]any)[0].(object)["configuration"].(object)
+}
+
+// automaticBackup returns the one that the first start has made of a release's home. A home that needs no migration
+// gets one only if it has logs.
+func (o *organisation) automaticBackup(r release) string {
+	o.t.Helper()
+	pattern := "before-upgrade-*.tar.gz"
+	if r.needsMigration() {
+		pattern = "before-migration.tar.gz"
+	}
+	files, err := filepath.Glob(filepath.Join(o.home, pattern))
+	if err != nil || len(files) != 1 {
+		o.t.Fatalf("the backups named %s are %q, want one (%v); is lastMigrated up to date?", pattern, files, err)
+	}
+	return files[0]
+}
+
+// rollBack restores the automatic backup of an upgraded home into another folder, and starts a release's program on
+// that. For a kept release, today's binary stands in.
+func (o *organisation) rollBack(r release, released string) *organisation {
 	o.t.Helper()
 	old := newHome(o.t, "rolled-back")
 	old.program = released
-	old.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
+	old.must("restore", o.automaticBackup(r))
 	old.start()
 	return old
 }

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -50,10 +49,12 @@ func testAddedTypeAndTrial(t *testing.T, r release, o *organisation) {
 		t.Errorf("the upgrade publishes %s instead of %s", after, before)
 	}
 
-	rolledBack := newHome(t, "rolled-back")
-	rolledBack.program = released
-	rolledBack.must("restore", filepath.Join(o.home, "before-migration.tar.gz"))
-	rolledBack.must("fsck")
+	if r.needsMigration() {
+		rolledBack := newHome(t, "rolled-back")
+		rolledBack.program = released
+		rolledBack.must("restore", o.automaticBackup(r))
+		rolledBack.must("fsck")
+	}
 }
 
 func TestReleasedDuplicates(t *testing.T) { withKeptRelease(t, "0.6.0", testDuplicatedRow) }
