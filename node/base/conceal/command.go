@@ -1,5 +1,6 @@
 // Package conceal keeps a job's arguments and output out of the logbook of its trials. A command applies it to
-// what it sends, and a daemon to what release 0.9.0 has sent. Concealing twice equals concealing once.
+// what it sends, and a daemon to what it stores, since any client of the API can send a logbook. Concealing twice
+// equals concealing once.
 package conceal
 
 import (
@@ -14,7 +15,7 @@ import (
 const hashPrefix = "sha256:"
 
 // Command returns a single word that identifies a command line. It has the form of a command, because
-// earlier releases take a trial without one for a trial of another command.
+// it is stored in the place of one.
 func Command(words []string) []string {
 	if len(words) == 0 || IsHash(words) {
 		return words
