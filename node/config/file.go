@@ -18,9 +18,7 @@ type InitOptions struct {
 	Local bool
 	// Share is the policy: off, summaries, models or both. Empty is the default.
 	Share share.Mode
-	// Predictors also publishes runtime models, stage models and training throughput.
-	Predictors bool
-	// AllMethods also publishes the records of Bellamy, Phoebe and DLRover, which include the predictors.
+	// AllMethods also publishes the records of Bellamy, Phoebe and DLRover.
 	AllMethods bool
 	// Personal makes a home that opens no port, and whose daemon commands start. It needs no organisation.
 	Personal bool
@@ -30,11 +28,6 @@ type InitOptions struct {
 
 // AllMethodsSetting publishes the records of all four methods.
 func AllMethodsSetting() Setting { return Setting{"share", share.AllMethodsKey, true} }
-
-// PredictorSettings are the three kinds of record that --share-predictors publishes.
-func PredictorSettings() []Setting {
-	return []Setting{{"share", "runtime_models", true}, {"share", "stage_models", true}, {"share", "throughput", true}}
-}
 
 // configFile writes a configuration in which the defaults stand as comments.
 func configFile(organisation string, o InitOptions) string {
@@ -63,9 +56,6 @@ func configFile(organisation string, o InitOptions) string {
 		text = strings.Replace(text, "\n[network]\n", personalSection+"\n[network]\n", 1)
 	}
 	var switches []Setting
-	if o.Predictors {
-		switches = PredictorSettings()
-	}
 	if o.AllMethods {
 		switches = append(switches, AllMethodsSetting())
 	}

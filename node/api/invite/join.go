@@ -116,9 +116,6 @@ func (p *Plan) configure(n config.NetworkConfig, rejoin bool) {
 	}
 }
 
-// SharePredictors makes [Plan.Join] also write [config.PredictorSettings].
-func (p *Plan) SharePredictors() { p.settings = append(p.settings, config.PredictorSettings()...) }
-
 // ShareAllMethods makes [Plan.Join] also write [config.AllMethodsSetting].
 func (p *Plan) ShareAllMethods() { p.settings = append(p.settings, config.AllMethodsSetting()) }
 

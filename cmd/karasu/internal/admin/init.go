@@ -30,7 +30,6 @@ type InitCmd struct {
 	Local      bool          `help:"Disable peer discovery (mDNS and DHT); connect only to --bootstrap peers."`
 	Share      report.Policy `help:"Choose what to publish: off, summaries, models or both. Default: both." words:"off,summaries,models,both" placeholder:"POLICY"`
 	AllMethods bool          `name:"share-all-methods" help:"Also publish the records for predict, checkpoint and elastic, which reveal runtimes in seconds, sizes and numeric arguments."`
-	Predictors bool          `name:"share-predictors" hidden:"" help:"Like --share-all-methods, but without Bellamy networks and training speeds."`
 	IfMissing  bool          `help:"Succeed without changes if the home already exists, as an init container needs."`
 	JSON       bool          `name:"json" help:"Print JSON: the peer id, the paths and the methods that are shared."`
 }
@@ -62,8 +61,8 @@ func (c InitCmd) Run(a *cmdutil.App) error {
 	if slices.Contains(c.Bootstrap, "") || slices.Contains(c.Listen, "") {
 		return cmdutil.Usagef("--bootstrap and --listen must not be empty; karasu status prints a node's addresses")
 	}
-	if mode := nodeshare.Mode(c.Share); (c.AllMethods || c.Predictors) && (mode == nodeshare.Off || mode == nodeshare.Summaries) {
-		return cmdutil.Usagef("--share-all-methods and --share-predictors require --share models or both")
+	if mode := nodeshare.Mode(c.Share); c.AllMethods && (mode == nodeshare.Off || mode == nodeshare.Summaries) {
+		return cmdutil.Usagef("--share-all-methods requires --share models or both")
 	}
 	h, err := a.LocateHome()
 	if err != nil {
@@ -140,7 +139,7 @@ func (c InitCmd) joins() bool { return c.Hub || len(c.Bootstrap) > 0 }
 // create replaces a personal home that a command made unasked, as long as that has nothing to publish.
 func (c InitCmd) create(a *cmdutil.App, h config.Home) error {
 	options := config.InitOptions{
-		Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), Predictors: c.Predictors, AllMethods: c.AllMethods,
+		Listen: c.Listen, Bootstrap: c.Bootstrap, Hub: c.Hub, Local: c.Local, Share: nodeshare.Mode(c.Share), AllMethods: c.AllMethods,
 		Personal: c.Personal, Lasting: c.joins() && !h.HasIdentity(),
 	}
 	personal := ondemand.Home{Home: h}

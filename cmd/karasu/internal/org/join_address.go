@@ -11,7 +11,7 @@ import (
 
 // hasNewAddress reports that the command only gives further addresses of peers that the home has joined.
 func (c JoinCmd) hasNewAddress(settings config.Config) bool {
-	changesSharing := c.Reader || c.AllMethods || c.Predictors || c.Retract
+	changesSharing := c.Reader || c.AllMethods || c.Retract
 	return !changesSharing && settings.AreNewAddresses(c.Token)
 }
 
