@@ -42,7 +42,7 @@ func TestARunOutwaitsTheLeaseOfADaemonThatDiedElsewhere(t *testing.T) {
 
 // A migration needs space. Without that, the home stays as its release can read it.
 func TestReleasedHomeOnAFullDisk(t *testing.T) {
-	sinceRelease(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
+	withMigratedReleases(t, "0.7.0", func(t *testing.T, _ release, o *organisation) {
 		p := onSmallDisk(t)
 		p.program = o.program
 		p.types("import csv -", kmeansRuns("j"), 0)

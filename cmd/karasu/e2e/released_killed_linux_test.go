@@ -27,7 +27,7 @@ type phase struct {
 }
 
 func TestReleasedHomeSurvivesKillsOfItsMigration(t *testing.T) {
-	withMigratedReleases(t, testKilledMigration, andLater("0.1.0", "0.7.0", "0.15.0")...)
+	withMigratedReleases(t, "0.1.0", testKilledMigration, andLater("0.1.0", "0.7.0", "0.15.0")...)
 }
 
 // testKilledMigration compares a home whose upgrade is killed again and again with a copy whose upgrade is not.

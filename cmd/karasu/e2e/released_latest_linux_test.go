@@ -116,6 +116,10 @@ func testBillsShortagesLayoutsAndDumpsAreKept(t *testing.T, r release, o *organi
 	}
 	was := used(r, func() reported {
 		o.useBillsShortagesAndDumps(md)
+		if !r.isBefore("0.17.0") { // since then, a search's own name for its algorithm needs consent
+			o.line("share approve --job bert --yes")
+			o.line("share publish")
+		}
 		was := reported{object{}, o.line(optionsOfMD)}
 		for query := range queries {
 			was.Answers[query] = o.answer(query)

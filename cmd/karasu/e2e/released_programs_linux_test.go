@@ -10,7 +10,7 @@ import (
 func TestReleasedCommandsAndFlags(t *testing.T) { withLatestRelease(t, testCommandsAndFlags) }
 
 func testCommandsAndFlags(t *testing.T, _ release, old *organisation) {
-	const releasedCommands = 130 // this shows that the help is still parsed
+	const releasedCommands = 131 // this shows that the help is still parsed
 	current, commands := newHome(t, "current"), old.commands()
 	if len(commands) != releasedCommands {
 		t.Fatalf("found %d released commands, want %d", len(commands), releasedCommands)

@@ -93,10 +93,10 @@ func withLatestRelease(t *testing.T, test releaseTest) {
 	withReleases(t, versions[len(versions)-1:], nil, test)
 }
 
-// withMigratedReleases is [sinceRelease] for all releases whose homes need a migration.
-func withMigratedReleases(t *testing.T, test releaseTest, kept ...string) {
+// withMigratedReleases is [sinceRelease] for those releases whose homes need a migration.
+func withMigratedReleases(t *testing.T, since string, test releaseTest, kept ...string) {
 	t.Helper()
-	withReleases(t, versions[:slices.Index(versions, lastMigrated)+1], kept, test)
+	withReleases(t, versions[slices.Index(versions, since):slices.Index(versions, lastMigrated)+1], kept, test)
 }
 
 // withLastMigratedRelease runs a test of how a release's binary treats a later format. CI runs it from the first
