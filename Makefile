@@ -10,7 +10,7 @@ export RAPID_SEED ?= 1
 
 # The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
 # save time and cost little memory. Benchmarks keep Go's default.
-build vet lint lint-actions generate test test-long journeys race race-daemon compat homes kubernetes: export GOGC ?= 400
+build vet lint lint-actions generate test test-long journeys scorecard scorecard-compare race race-daemon compat homes kubernetes: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 6GiB
 
 .PHONY: ci tidy fmt vet lint lint-web generate generated test test-long test-all race demo fuzz bench build kubernetes compat reference
@@ -128,6 +128,18 @@ JOURNEYS = TestGeneratedChanges TestMeasuringAgain TestChangingAnOption TestJour
 journeys:
 	@scripts/gotest journeys $(TEST_FLAGS) -run '$(call PATTERN,$(JOURNEYS))' ./cmd/karasu/e2e \
 		-args -changes 22 -again 12 -option-journeys 3 -advice-journeys 6 -script-journeys 4 -overwriting-lives 12 -crashing-lives 10
+
+# Rewrites docs/benchmarks/scorecard.txt, which make test-long checks. Needs all of its tables.
+.PHONY: scorecard scorecard-compare
+scorecard:
+	go test -count=1 -v $(TEST_FLAGS) -run '^TestScorecard$$' ./cmd/karasu/scorecard -args -update
+
+# A longer scorecard of the working tree and of the binary OLD, by default the latest release. SEED=0 draws a seed.
+SEED ?= 0
+scorecard-compare:
+	$(if $(OLD),,scripts/compat/build bin/releases)
+	go test -count=1 -v $(TEST_FLAGS) -run '^TestComparison$$' ./cmd/karasu/scorecard \
+		-args -seed $(SEED) -against "$$(realpath $(or $(OLD),$$(printf '%s\n' bin/releases/*/karasu | sort -V | tail -n 1)))"
 
 # The programs, the schema, the homes and a peer of the latest release.
 compat:

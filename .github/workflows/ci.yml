@@ -58,6 +58,12 @@ jobs:
           key: builds-${{ hashFiles('scripts/compat/build', '**/go.sum') }}
           restore-keys: builds-
       - run: make data
+      # The scorecard also needs the tables that make data does not build: see docs/benchmarks/data.md.
+      - name: Add the other tables from the maintainers' archive
+        if: hashFiles('measurements/studies/curves.csv') == ''
+        env:
+          TABLES_URL: ${{ secrets.TABLES_URL }}
+        run: curl -fsSL "$TABLES_URL" | tar -xz -C measurements
       - run: .ci/run
       - if: github.ref_type == 'tag'
         run: make release
