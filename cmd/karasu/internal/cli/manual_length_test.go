@@ -6,7 +6,8 @@ import (
 )
 
 func TestManualStaysShort(t *testing.T) {
-	const maxPage, maxManual, maxChangelog = 2000, 66_654, 2500
+	// Each release moves upgrade steps from the changelog into the manual, so they share a limit.
+	const maxPage, maxChangelog, maxTogether = 2000, 2500, 68_253
 	const remedy = "move the rules by which Karasu decides into the comments of the code that decides"
 	pages, total := manual(t), 0
 	for name, text := range pages {
@@ -19,10 +20,11 @@ func TestManualStaysShort(t *testing.T) {
 		}
 		total += words
 	}
-	if total > maxManual {
-		t.Errorf("the manual has %d words, and the limit is %d: %s", total, maxManual, remedy)
+	changelog := len(strings.Fields(pages["CHANGELOG.md"]))
+	if total+changelog > maxTogether {
+		t.Errorf("the manual and the changelog have %d words, and the limit is %d: %s", total+changelog, maxTogether, remedy)
 	}
-	if words := len(strings.Fields(pages["CHANGELOG.md"])); words > maxChangelog {
-		t.Errorf("the changelog has %d words, and the limit is %d: keep only what a user must know or do", words, maxChangelog)
+	if changelog > maxChangelog {
+		t.Errorf("the changelog has %d words, and the limit is %d: keep only what a user must know or do", changelog, maxChangelog)
 	}
 }
