@@ -3,7 +3,6 @@ package e2e
 import (
 	"archive/tar"
 	"bytes"
-	"debug/buildinfo"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -12,8 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -198,10 +195,3 @@ func (o *organisation) commandLine(args ...string) []string {
 	}
 	return slices.Concat(o.inside, clock, []string{o.program}, args)
 }
-
-// hasTestClock reports whether the binary obeys [setClock].
-var hasTestClock = sync.OnceValue(func() bool {
-	build, err := buildinfo.ReadFile(binary)
-	hasTag := err == nil && slices.Contains(build.Settings, debug.BuildSetting{Key: "-tags", Value: "testclock"})
-	return hasTag && runtime.GOOS == "linux" && runtime.GOARCH == "amd64"
-})

@@ -115,7 +115,7 @@ func withUnmigratedReleases(t *testing.T, test releaseTest) {
 // chooseReleases returns those for which a test runs now. make compat builds only the latest, and make compat-all every one.
 func chooseReleases(t *testing.T, all, kept []string) (chosen []release) {
 	hasBinaries, requiresAll := os.Getenv("KARASU_RELEASED") != "", os.Getenv("KARASU_ALL_RELEASES") != ""
-	if !hasBinaries && len(kept) > 0 && !hasTestClock() {
+	if !hasBinaries && len(kept) > 0 && !clitest.HasTestClock(binary) {
 		// scripts/allowed-skips.txt does not accept this message, so that CI fails.
 		t.Skip("the kept homes need the test clock, which only a binary for Linux on amd64 with the build tag testclock has")
 	}
