@@ -134,11 +134,12 @@ journeys:
 scorecard:
 	go test -count=1 -v $(TEST_FLAGS) -run '^TestScorecard$$' ./cmd/karasu/scorecard -args -update
 
-# A longer scorecard of the working tree and of the binary OLD, by default the latest release. SEED=0 draws a seed.
+# A longer scorecard of the working tree and of the binary OLD, by default the latest release. SEED=0 draws a seed,
+# and KINDS is a regular expression for the kinds of case.
 SEED ?= 0
 scorecard-compare:
 	$(if $(OLD),,scripts/compat/build bin/releases)
-	go test -count=1 -v $(TEST_FLAGS) -run '^TestComparison$$' ./cmd/karasu/scorecard \
+	go test -count=1 -v $(TEST_FLAGS) -run '^TestComparison$$/./($(KINDS))' ./cmd/karasu/scorecard \
 		-args -seed $(SEED) -against "$$(realpath $(or $(OLD),$$(printf '%s\n' bin/releases/*/karasu | sort -V | tail -n 1)))"
 
 # The programs, the schema, the homes and a peer of the latest release.
