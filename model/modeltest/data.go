@@ -23,9 +23,9 @@ func Data(tb testing.TB, name string) string {
 		return path
 	}
 	if os.Getenv("KARASU_REQUIRE_DATA") != "" {
-		tb.Fatalf("public measurements are required but absent (run `make data`): %v", err)
+		tb.Fatalf("public measurements are required but absent (`make data` builds most; see docs/benchmarks/data.md): %v", err)
 	}
-	tb.Skipf("needs public measurements (run `make data`; see docs/benchmarks/data.md): %v", err)
+	tb.Skipf("needs public measurements (`make data` builds most; see docs/benchmarks/data.md): %v", err)
 	return ""
 }
 

@@ -155,7 +155,7 @@ func (r results) table() string {
 func (r results) file() string {
 	var text strings.Builder
 	text.WriteString("make scorecard writes this file, and scorecard.md explains it.\n\n" + r.table())
-	text.WriteString("\nThese cases lose over twofold, breach the law, or lack an answer:\n\n")
+	text.WriteString("\nThese cases lose over twofold, breach the law, or lack an answer other than that of karasu run after an import:\n\n")
 	for _, k := range kinds {
 		for _, c := range only(r[k.name], scored.isListed) {
 			fmt.Fprintln(&text, k.name, c.describe())

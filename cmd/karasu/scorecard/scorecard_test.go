@@ -96,17 +96,18 @@ func TestComparison(t *testing.T) {
 // changesSince lists the cases in which an outlet's loss differs by over a quarter, or only one binary has an answer.
 func (r results) changesSince(before results) string {
 	var text strings.Builder
-	totals := map[string]int{}
+	totals, compared := map[string]int{}, 0
 	for _, k := range kinds {
 		for i, c := range r[k.name][:min(len(r[k.name]), len(before[k.name]))] {
+			compared++
 			if change := c.changeSince(before[k.name][i]); change != "" {
 				totals[change]++
 				fmt.Fprintf(&text, "%s: %s\n  old: %s\n  new: %s\n", change, k.name, before[k.name][i].describe(), c.describe())
 			}
 		}
 	}
-	fmt.Fprintf(&text, "%d cases are worse, %d have lost an answer, %d are better, and %d have gained an answer.\n",
-		totals[worse], totals[lost], totals[better], totals[gained])
+	fmt.Fprintf(&text, "Of %d cases, %d are worse, %d have lost an answer, %d are better, and %d have gained an answer.\n",
+		compared, totals[worse], totals[lost], totals[better], totals[gained])
 	return text.String()
 }
 
