@@ -49,7 +49,7 @@ var kinds = []kind{
 	{"table-grid", tables(func(c curve) bool { return c.isInGrid }, session.someAims), byGoal},
 	{"table-noise", noisyTables, together},
 
-	{"dump-cpu", dumps(curve.isOnCPUs), byGoal},
+	{"dump-cpu", dumps(curve.isOnCPUs), together},
 	{"dump-grid", dumps(func(c curve) bool { return c.isInGrid }), byGoal},
 	{"dump-serial", serialDumps, together},
 	{"dump-changed", changedDumps, together},
@@ -70,8 +70,8 @@ var kinds = []kind{
 	{"crash-large", searches(twoRows, earlyCrashOn(searchJob.largeSizes)), byBaseline},
 	{"crash-late", searches(halfOdd, lateCrash), together},
 
-	{"cluster-alone", clusters(0), byGoal},
-	{"cluster-peers", clusters(peerCount), byGoal},
+	{"cluster-alone", clustersAlone, byGoal},
+	{"cluster-peers", joinedClusters, byGoal},
 
 	{"example", examples, byName},
 }
@@ -87,14 +87,12 @@ func inHomes[J any](s session, jobs []J, ask func(*home, []J) []scored) (cases [
 	return cases
 }
 
-func (s session) asksOneOutlet(c curve) bool { return c.isInGrid && !s.plan.asksAll }
-
 func tables(keep func(curve) bool, asked func(session) []aim) func(session) []scored {
 	return func(s session) []scored {
 		var jobs []tableJob
 		for _, c := range only(readCurves(s.t), keep) {
 			job := tableOf(c, asked(s))
-			job.asksOnlyFormat = s.asksOneOutlet(c)
+			job.asksOnlyFormat = !s.plan.asksAll && (c.isInGrid || len(job.goals) > 1)
 			jobs = append(jobs, job)
 		}
 		return inHomes(s, jobs, (*home).askTables)
@@ -117,9 +115,9 @@ func noisyTables(s session) []scored {
 func dumps(keep func(curve) bool) func(session) []scored {
 	return func(s session) []scored {
 		var jobs []dumpJob
-		for _, c := range only(readCurves(s.t), keep) {
+		for i, c := range only(readCurves(s.t), keep) {
 			job := dumpOf(c, pick(cpuUses, s.random), s.someAims(), s.random)
-			job.asksOnlyAdvice = s.asksOneOutlet(c)
+			job.asksOnlyAdvice = !s.plan.asksAll && (c.isInGrid || i%4 != 0)
 			jobs = append(jobs, job)
 		}
 		return inHomes(s, jobs, (*home).askDumps)

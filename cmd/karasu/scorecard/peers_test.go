@@ -68,7 +68,7 @@ func joinedStudies(s session) (cases []scored) {
 	files := s.publishEach(tables)
 
 	others := only(studies, func(c curve) bool { return isPublished[c.program] && !slices.Contains(publishers, c.owner) })
-	for i, c := range sample(others, s.plan.searches, s.random) {
+	for i, c := range sample(others, s.plan.joinedSearches, s.random) {
 		job := s.inTurn(i, soundJob(c.name, "batch", c.stretched()))
 		job.flags = []string{"--infrastructure", "slurm", "--framework", "mpi", "--algorithm", c.program, "--machine-types", "batch"}
 		cases = append(cases, s.searchAfter(s.t, files, job)...)
@@ -129,28 +129,33 @@ func clusterJob(t *testing.T, rows []row) searchJob {
 	return job
 }
 
+func clustersAlone(s session) []scored { return s.clusters(0, s.plan.clusterAims) }
+
+func joinedClusters(s session) []scored { return s.clusters(peerCount, s.plan.joinedClusterAims) }
+
 // clusters searches Scout's workloads. Each peer has ten random runs of every program's other input.
-func clusters(peers int) func(session) []scored {
-	return func(s session) (cases []scored) {
-		asked := s.plan.random("clusters") // the same questions with and without peers
-		for _, datasets := range [][2]string{{"bigdata", "huge"}, {"huge", "bigdata"}} {
-			tables := make([][]string, peers)
-			for i := range tables {
-				for k, rows := range scoutWorkloads(s.t, datasets[1]) {
-					for _, r := range sample(only(rows, row.hasCompleted), 10, s.random) {
-						tables[i] = append(tables[i], strings.Join([]string{
-							"aws-ec2", r.framework(), r["algorithm"], fmt.Sprint("job-", k), r.input(), r["machine_type"], r["node_count"], r["runtime_s"],
-						}, ","))
-					}
-				}
-			}
-			files := s.publishEach(tables)
-			for _, rows := range scoutWorkloads(s.t, datasets[0]) {
-				for _, a := range s.plan.clusterAims {
-					cases = append(cases, s.searchAfter(s.t, files, clusterJob(s.t, rows).asking(a, a != cheapest, asked))...)
+func (s session) clusters(peers int, asked []aim) (cases []scored) {
+	if len(asked) == 0 {
+		return nil
+	}
+	baselines := s.plan.random("clusters") // the same ones with and without peers
+	for _, datasets := range [][2]string{{"bigdata", "huge"}, {"huge", "bigdata"}} {
+		tables := make([][]string, peers)
+		for i := range tables {
+			for k, rows := range scoutWorkloads(s.t, datasets[1]) {
+				for _, r := range sample(only(rows, row.hasCompleted), 10, s.random) {
+					tables[i] = append(tables[i], strings.Join([]string{
+						"aws-ec2", r.framework(), r["algorithm"], fmt.Sprint("job-", k), r.input(), r["machine_type"], r["node_count"], r["runtime_s"],
+					}, ","))
 				}
 			}
 		}
-		return cases
+		files := s.publishEach(tables)
+		for _, rows := range scoutWorkloads(s.t, datasets[0]) {
+			for _, a := range asked {
+				cases = append(cases, s.searchAfter(s.t, files, clusterJob(s.t, rows).asking(a, a != cheapest, baselines))...)
+			}
+		}
 	}
+	return cases
 }

@@ -11,19 +11,22 @@ type plan struct {
 	seed uint64
 	// searches is the number of searches in a row.
 	searches int
+	// joinedSearches is that of the row with peers, in which each search needs a home.
+	joinedSearches int
 	// asksAll is true if every curve gets all five goals in all outlets. Otherwise only the odd tables get every goal,
-	// the other curves get a random one, and the grids are asked in one outlet.
+	// the other curves get a random one, and many are asked in one outlet.
 	asksAll bool
-	// clusterAims are the goals of each of Scout's workloads.
-	clusterAims []aim
+	// clusterAims are the goals of each of Scout's workloads, alone and with peers.
+	clusterAims, joinedClusterAims []aim
 }
 
 // committedPlan is that of the committed file. It must take under five minutes on two cores.
-var committedPlan = plan{seed: 1, searches: 30, clusterAims: []aim{cheapest}}
+var committedPlan = plan{seed: 1, searches: 30, joinedSearches: 20, clusterAims: []aim{cheapest}}
 
 // longPlan is that of a comparison.
 func longPlan(seed uint64) plan {
-	return plan{seed: seed, searches: 100, asksAll: true, clusterAims: []aim{cheapest, deadline, fastest}}
+	clusterAims := []aim{cheapest, deadline, fastest}
+	return plan{seed: seed, searches: 100, joinedSearches: 100, asksAll: true, clusterAims: clusterAims, joinedClusterAims: clusterAims}
 }
 
 // random returns a generator for one purpose, so that a new kind of case changes the draws of no other.
