@@ -92,7 +92,8 @@ func tables(keep func(curve) bool, asked func(session) []aim) func(session) []sc
 		var jobs []tableJob
 		for _, c := range only(readCurves(s.t), keep) {
 			job := tableOf(c, asked(s))
-			job.asksOnlyFormat = !s.plan.asksAll && (c.isInGrid || len(job.goals) > 1)
+			needsManyCommands := c.isInGrid || len(job.goals) > 1
+			job.asksOnlyFormat = needsManyCommands && !s.plan.asksAll
 			jobs = append(jobs, job)
 		}
 		return inHomes(s, jobs, (*home).askTables)
@@ -117,7 +118,8 @@ func dumps(keep func(curve) bool) func(session) []scored {
 		var jobs []dumpJob
 		for i, c := range only(readCurves(s.t), keep) {
 			job := dumpOf(c, pick(cpuUses, s.random), s.someAims(), s.random)
-			job.asksOnlyAdvice = !s.plan.asksAll && (c.isInGrid || i%4 != 0)
+			isInSample := !c.isInGrid && i%4 == 0
+			job.asksOnlyAdvice = !isInSample && !s.plan.asksAll
 			jobs = append(jobs, job)
 		}
 		return inHomes(s, jobs, (*home).askDumps)
