@@ -10,20 +10,22 @@ export RAPID_SEED ?= 1
 
 # The compiler, the analyzers and the tests allocate much and keep little, so fewer garbage collections
 # save time and cost little memory. Benchmarks keep Go's default.
-build vet lint lint-actions generate test test-long journeys scorecard scorecard-compare race race-daemon compat homes kubernetes: export GOGC ?= 400
+build vet lint lint-actions generate test test-long test-scorecard journeys scorecard scorecard-compare race race-daemon compat homes kubernetes: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 6GiB
 
-.PHONY: ci tidy fmt vet lint lint-web generate generated test test-long test-all race demo fuzz bench build kubernetes compat reference
+.PHONY: ci tidy fmt vet lint lint-web generate generated test test-long test-scorecard test-all race demo fuzz bench build kubernetes compat reference
 
 # The steps of make ci and .ci/run. Two of them need the right to create network namespaces.
 IF_NAMESPACES = $(shell unshare --net true 2>/dev/null && echo $(1))
 # After the checks, .ci/run runs the next two groups side by side, since each often waits or uses one core.
-# The Slurm tests run alone, because they measure their jobs' runtimes.
-CI_CHECKS = tidy fmt version generated lint lint-web lint-actions
-CI_SUITE = test test-long skips race-daemon kubernetes
+# The Slurm tests come last. They mostly wait, but measure their jobs' runtimes, so the steps beside them get only
+# the CPU time that is spare, and must not depend on a clock.
+CI_CHECKS = tidy fmt version generated
+CI_SUITE = test test-long race-daemon kubernetes
 CI_SYSTEMS = data-test python airflow compat spark $(call IF_NAMESPACES,life)
-CI_ALONE = $(call IF_NAMESPACES,slurm)
-CI_STEPS = $(CI_CHECKS) $(CI_SUITE) $(CI_SYSTEMS) $(CI_ALONE)
+CI_TIMED = $(call IF_NAMESPACES,slurm)
+CI_SPARE = lint lint-web lint-actions test-scorecard skips
+CI_STEPS = $(CI_CHECKS) $(CI_SUITE) $(CI_SYSTEMS) $(CI_TIMED) $(CI_SPARE)
 
 ci:
 	$(MAKE) -j1 $(CI_STEPS)
@@ -109,17 +111,20 @@ MIXED_PACKAGES = $(shell go list -f '{{range .TestGoFiles}}{{$$.Dir}}/{{.}} {{en
 test:
 	@scripts/gotest test $(TEST_FLAGS) -skip '$(call PATTERN,$(LONG_TESTS))' $(QUICK_PACKAGES)
 
-# Exactly the tests that make test omits.
+# These two run exactly the tests that make test omits.
 test-long:
 	@scripts/gotest test-long-named $(TEST_FLAGS) -run '$(call PATTERN,$(LONG_TESTS))' $(MIXED_PACKAGES)
-	@scripts/gotest test-long-packages $(TEST_FLAGS) $(LONG_PACKAGES)
+	@scripts/gotest test-long-packages $(TEST_FLAGS) $(filter-out %/scorecard,$(LONG_PACKAGES))
 
-test-all: test test-long
+test-scorecard:
+	@scripts/gotest test-scorecard $(TEST_FLAGS) ./cmd/karasu/scorecard
 
-# Fails if the latest make test or make test-long skipped a test for a reason that is not listed.
+test-all: test test-long test-scorecard
+
+# Fails if the latest run of those three has skipped a test for a reason that is not listed.
 .PHONY: skips
 skips:
-	go run ./scripts/skips scripts/allowed-skips.txt bin/test.json bin/test-long-named.json bin/test-long-packages.json
+	go run ./scripts/skips scripts/allowed-skips.txt bin/test.json bin/test-long-named.json bin/test-long-packages.json bin/test-scorecard.json
 
 # The generated journeys and lives, with more seeds than make test-long takes. Run it before a release.
 .PHONY: journeys
@@ -129,7 +134,7 @@ journeys:
 	@scripts/gotest journeys $(TEST_FLAGS) -run '$(call PATTERN,$(JOURNEYS))' ./cmd/karasu/e2e \
 		-args -changes 22 -again 12 -option-journeys 3 -advice-journeys 6 -script-journeys 4 -overwriting-lives 12 -crashing-lives 10
 
-# Rewrites docs/benchmarks/scorecard.txt, which make test-long checks. Needs all of its tables.
+# Rewrites docs/benchmarks/scorecard.txt, which make test-scorecard checks. Needs all of its tables.
 .PHONY: scorecard scorecard-compare
 scorecard:
 	go test -count=1 -v $(TEST_FLAGS) -run '^TestScorecard$$' ./cmd/karasu/scorecard -args -update

@@ -41,7 +41,7 @@ func run(listPath string, resultPaths []string) error {
 	for _, path := range resultPaths {
 		skips, err := readSkips(path)
 		if err != nil {
-			return fmt.Errorf("reading %s, which make test or make test-long writes: %w", path, err)
+			return fmt.Errorf("reading %s, which make test-all writes: %w", path, err)
 		}
 		for _, s := range skips {
 			if !slices.ContainsFunc(rules, s.allowedBy) {
