@@ -16,7 +16,7 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
-// Checker applies the rules of package doubt to stored runs. It knows nothing of their owner's decisions.
+// Checker applies [doubt.Judge] to stored runs. It knows nothing of their owner's decisions.
 type Checker struct {
 	private *private.DB
 	labels  labels.Rule
@@ -64,27 +64,18 @@ func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.
 	return out, nil
 }
 
-func (v Verdict) messages(w model.Workload) (out []*karasuv1.Doubt) {
+func (v Checked) messages(w model.Workload) (out []*karasuv1.Doubt) {
 	for _, d := range v.Doubts {
 		out = append(out, doubtMessage(w, d, v.Sizes))
 	}
 	return out
 }
 
-// Verdict is what the present rules say about some runs of one workload. The cache would omit an unexported type.
-type Verdict struct {
-	Doubts []doubt.Doubt
-	Sizes  SizeFacts
+// Checked is what the present rules say about some runs of one workload. The cache would omit an unexported type.
+type Checked struct {
+	doubt.Verdict
 	// Curve is that of all these runs, which saves the publication a fit. It is nil if the check needed none, or another.
 	Curve *share.Curve
-}
-
-// SizeFacts say from which sizes, and to which, a job may move despite its doubts.
-type SizeFacts struct {
-	// Tried have a run. Each is spelled as [model.Configuration.String] does.
-	Tried []string
-	// Work is nil if the runtimes cannot show whether the job has done its work.
-	Work *doubt.Work
 }
 
 // runsOf returns the runs of a workload, and those of them that its records are based on.
@@ -93,95 +84,44 @@ func (c Checker) runsOf(ctx context.Context, w model.Workload) (stored, counted 
 }
 
 // checkStored judges a workload by the results of [Checker.runsOf].
-func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (Verdict, error) {
-	v := c.check(ctx, counted)
+func (c Checker) checkStored(ctx context.Context, stored, counted []model.Run) (Checked, error) {
 	if len(counted) == len(stored) {
-		return v, nil
+		return c.check(ctx, counted), nil
 	}
 	trials := slices.DeleteFunc(slices.Clone(stored), func(r model.Run) bool { return !r.Trial })
 	verdicts, err := c.judge.Verdicts(ctx, trials)
+	var slow []doubt.SlowRun
 	for i, why := range verdicts {
-		if why != history.TooSlow && why != history.Disturbed {
-			continue
-		}
-		if first := doubt.OfFirstTrial(&trials[i], counted); first != nil { // it explains any shape of the curve
-			v.Doubts = slices.Concat(first, slices.DeleteFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == doubt.SameCores }))
-			break
-		}
-		if why != history.TooSlow {
-			continue
-		}
-		if slow := doubt.OfSlowTrial(&trials[i], counted); slow != nil {
-			v.Sizes.Work = nil // it has not seen that trial, which may be the only one that did the work
-			if !slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return !d.Kind.ConcernsOnlyCost() }) {
-				v.Doubts = slow
-			}
-			break
+		if why == history.TooSlow || why == history.Disturbed {
+			slow = append(slow, doubt.SlowRun{Run: trials[i], HasRepeat: why == history.Disturbed})
 		}
 	}
-	return v, err
+	return c.check(ctx, counted, slow...), err
 }
 
-// check judges the runs of one workload by the curve that would be published of them.
-func (c Checker) check(ctx context.Context, runs []model.Run) (v Verdict) {
-	main := history.OneCurve(runs)
-	listedModel := func(machineType string) string {
-		listed, _, _ := c.lookup(runs[0].Workload.Infrastructure, machineType)
-		return listed.GPUModel
+// check collects the evidence on the runs of one workload, and judges it.
+func (c Checker) check(ctx context.Context, counted []model.Run, slow ...doubt.SlowRun) (out Checked) {
+	if len(counted) == 0 {
+		return out
 	}
-	v.Doubts = slices.Concat(doubt.WithMixedGPUs(doubt.OfSources(runs), runs), doubt.OfInputs(main), doubt.OfAllocations(runs, listedModel), doubt.OfRepeats(main))
-	if hasSeveralSizes := slices.ContainsFunc(main, func(r model.Run) bool { return r.Configuration != main[0].Configuration }); !hasSeveralSizes {
-		return v
+	main := history.OneCurve(counted)
+	e := doubt.Evidence{
+		Counted: counted, Slow: slow, Style: c.labels.StyleOf(counted[0].Workload.Topic()),
+		NodeOf: func(machineType string) model.Resources {
+			node, _, _ := c.lookup(counted[0].Workload.Infrastructure, machineType)
+			return node
+		},
+		IsOversized: func() bool { return c.isOversized(ctx, main) },
 	}
-	measured, style := share.GroupRuns(main)[0].Measure(c.lookup), c.labels.StyleOf(main[0].Workload.Topic())
-	if hasSeveralScaleOuts(main) {
-		v.Doubts = append(v.Doubts, c.judgeCurves(ctx, style, main, measured.Points, measured.FittedPoints)...)
-	}
-	if isFlat := slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind == doubt.Flat }); !isFlat && !doubt.AreTooShort(main) { // a flat curve includes a rise
-		v.Doubts = append(v.Doubts, doubt.OfSlowdown(measured.FittedPoints, main)...)
-	}
-	v.Doubts = append(v.Doubts, doubt.OfGPUs(doubt.NamedGPUsOf(main).Complete(measured.FittedPoints))...)
-	work, ofWork := doubt.OfWork(measured.FittedPoints, main, style)
-	// Any doubt about the shape carries that result. A second one would need an approval of its own.
-	if !slices.ContainsFunc(v.Doubts, func(d doubt.Doubt) bool { return d.Kind.IsAboutShape() }) {
-		v.Doubts = append(v.Doubts, slices.DeleteFunc(ofWork, func(d doubt.Doubt) bool { return d.Kind == doubt.EqualRuntimes && c.isOversized(ctx, main) })...)
-	}
-	nodeOf := func(size model.Configuration) model.Resources {
-		node, _, _ := c.lookup(runs[0].Workload.Infrastructure, size.MachineType)
-		return node
-	}
-	v.Doubts = doubt.Explain(v.Doubts, work, doubt.FixedBusyCores(main, nodeOf))
-	v.Sizes = SizeFacts{Tried: spelledSizes(main), Work: work}
-	if len(main) == len(runs) {
-		v.Curve = &measured.Curve
-	}
-	return v
-}
-
-func spelledSizes(runs []model.Run) (spelled []string) {
-	seen := map[model.Configuration]bool{}
-	for i := range runs {
-		if size := runs[i].Configuration; !seen[size] {
-			seen[size], spelled = true, append(spelled, size.String())
+	if doubt.HasSeveralSizes(main) {
+		measured := share.GroupRuns(main)[0].Measure(c.lookup)
+		e.Summarised, e.Fitted = measured.Points, measured.FittedPoints
+		if len(main) == len(counted) {
+			out.Curve = &measured.Curve
 		}
 	}
-	return spelled
-}
-
-func hasSeveralScaleOuts(runs []model.Run) bool {
-	return slices.ContainsFunc(runs, func(r model.Run) bool { return r.Configuration.ScaleOut != runs[0].Configuration.ScaleOut })
-}
-
-// judgeCurves judges the points of a summary, and those of the job's model, which also has the sizes that a summary leaves out.
-func (c Checker) judgeCurves(ctx context.Context, style model.Style, runs []model.Run, summarised, fitted []model.Point) []doubt.Doubt {
-	doubts := doubt.OfCurve(summarised, style)
-	for _, ofFit := range doubt.OfCurve(fitted, style) {
-		if !slices.ContainsFunc(doubts, func(d doubt.Doubt) bool { return d.Kind == ofFit.Kind }) {
-			doubts = append(doubts, ofFit)
-		}
-	}
-	isExplained := func(d doubt.Doubt) bool { return d.Kind == doubt.Flat && c.isOversized(ctx, runs) }
-	return slices.DeleteFunc(doubts, isExplained)
+	out.Verdict = doubt.Judge(e)
+	return out
 }
 
 // maxReadLogs bounds the runs for which a log is looked for.

@@ -27,7 +27,7 @@ type finding struct {
 	replaced bool
 	// inherited is true if only an earlier release has raised the doubt.
 	inherited bool
-	sizes     SizeFacts
+	sizes     doubt.SizeFacts
 }
 
 type findings []finding
@@ -157,7 +157,7 @@ func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv
 	return out, nil
 }
 
-func doubtMessage(w model.Workload, d doubt.Doubt, sizes SizeFacts) *karasuv1.Doubt {
+func doubtMessage(w model.Workload, d doubt.Doubt, sizes doubt.SizeFacts) *karasuv1.Doubt {
 	reason := d.Reason()
 	if reason == "" || reason == model.DoubtStated {
 		reason = "other"

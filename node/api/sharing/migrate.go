@@ -120,7 +120,7 @@ func (s *Service) doubtsBy(ctx context.Context, rule formerRule, w formerRuns) (
 	if rule.readsInputs {
 		doubts = append(doubts, doubt.OfInputs(runs)...)
 	}
-	if !hasSeveralScaleOuts(runs) {
+	if !doubt.HasSeveralScaleOuts(runs) {
 		return doubts
 	}
 	withOwnNames := func(infrastructure, name string) (model.Resources, bool, bool) {
@@ -129,7 +129,11 @@ func (s *Service) doubtsBy(ctx context.Context, rule formerRule, w formerRuns) (
 	}
 	group := share.GroupRuns(runs)[0]
 	summary, _ := share.SummarizeAsFormerly(group, s.publisher.Pseudonyms, withOwnNames)
-	return append(doubts, s.judgeCurves(ctx, w.style, runs, summary.Points, group.FittedPoints(withOwnNames, rule.fit))...)
+	e := doubt.Evidence{
+		Summarised: summary.Points, Fitted: group.FittedPoints(withOwnNames, rule.fit), Style: w.style,
+		IsOversized: func() bool { return s.isOversized(ctx, runs) },
+	}
+	return append(doubts, e.OfCurves()...)
 }
 
 // MigrateHolds stores the doubts that held a workload, or that the user had approved, under the release that ran last.

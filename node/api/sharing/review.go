@@ -19,7 +19,7 @@ type review struct {
 	// Basis names everything else that the result depends on.
 	Basis    string
 	Revision uint64
-	Verdict
+	Checked
 	// Counted is when the runs that count were started.
 	Counted period
 	Namers  namers
@@ -96,7 +96,7 @@ func (s *Service) reviewed(ctx context.Context, w private.WorkloadCount, catalog
 	if err != nil {
 		return review{}, err
 	}
-	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), Namers: namersOf(stored), Verdict: checked}
+	r = review{Basis: basis, Revision: revision, Counted: periodOf(counted), Namers: namersOf(stored), Checked: checked}
 	latest.review = r
 	if worthCaching {
 		err = s.private.Cache(private.CachedDoubts, w.Workload, revision, r)
