@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"gonum.org/v1/gonum/stat"
+
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/consortium"
 	"github.com/karasu-project/karasu/node/report"
@@ -34,6 +36,8 @@ const crashesLegend = `
 WITNESS   searches with a trial that checks whether equally fast sizes have done the job's work
 MISLED    searches whose best size crashes
 CRASHING  searches after which karasu run starts the job on a size that crashes
+NO SIZE   searches after which it does not start the job
+EXCESS    what a sound job then costs beyond its best size, on average; a late run costs one run more
 `
 
 // Run measures and prints the table.
@@ -56,10 +60,14 @@ func (c benchCrashesCmd) Run(a *cmdutil.App) error {
 		return cmdutil.WriteJSON(a.Stdout, map[string]any{"seed": c.Seed, "rows": rows})
 	}
 	return a.Print(func(w *bytes.Buffer) {
-		t := report.NewTable("CRASH", "BASELINE", ">SEARCHES", ">TRIALS", ">WITNESS", ">IN DOUBT", ">MISLED", ">CRASHING")
+		t := report.NewTable("CRASH", "BASELINE", ">SEARCHES", ">TRIALS", ">WITNESS", ">IN DOUBT", ">MISLED", ">CRASHING", ">NO SIZE", ">EXCESS")
 		for _, r := range rows {
+			excess := report.Unknown
+			if len(r.Excess) > 0 {
+				excess = fmt.Sprintf("%.1f%%", 100*stat.Mean(r.Excess, nil))
+			}
 			t.Add(string(r.Crash), map[bool]string{false: "no", true: "yes"}[r.Baseline], fmt.Sprint(r.Searches), fmt.Sprintf("%.1f", float64(r.Trials)/float64(r.Searches)),
-				fmt.Sprint(r.Witnesses), fmt.Sprint(r.InDoubt), fmt.Sprint(r.Misled), fmt.Sprint(r.Crashing))
+				fmt.Sprint(r.Witnesses), fmt.Sprint(r.InDoubt), fmt.Sprint(r.Misled), fmt.Sprint(r.Crashing), fmt.Sprint(r.NoSize), excess)
 		}
 		t.Print(w, "")
 		w.WriteString(crashesLegend)

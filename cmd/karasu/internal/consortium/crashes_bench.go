@@ -29,7 +29,7 @@ const (
 
 var crashes = []Crash{NoCrash, SmallEarly, SmallLate, LargeEarly, LargeLate}
 
-// Crashes measures how often a sound search ends in doubt, and how often a silent crash reaches production.
+// Crashes measures how often a silent crash reaches production, and what the guards against that cost a sound job.
 type Crashes struct {
 	Table *Table
 	Kinds []Crash
@@ -54,6 +54,11 @@ type CrashRow struct {
 	// Misled are those whose best size crashes, and Crashing those after which production gets a size that does.
 	Misled   int `json:"misled"`
 	Crashing int `json:"crashing"`
+	// NoSize are those after which production gets none.
+	NoSize int `json:"no_size"`
+	// Excess has a fraction for each search without a crash after which production gets a size. It is what a run there costs
+	// beyond one on the best size, as in [BillRow].
+	Excess []float64 `json:"excess,omitempty"`
 }
 
 // Run returns a row with a baseline and one without for each kind of crash. It removes the temporary home that it creates.
@@ -101,6 +106,11 @@ func (b Crashes) search(ctx context.Context, d *daemon, round, index int, row *C
 		row.InDoubt += countIf(s.state.GetInDoubt())
 		row.Misled += countIf(crashesOn(best))
 		row.Crashing += countIf(crashesOn(given))
+		hasSize := given != model.Configuration{}
+		row.NoSize += countIf(!hasSize)
+		if hasSize && row.Crash == NoCrash {
+			row.Excess = append(row.Excess, sound.bill(nil, given).excess)
+		}
 		return err
 	})
 }
