@@ -21,7 +21,7 @@ import (
 
 // changesSizes reports whether the command differs from a search in which no trial is under way only by its --nodes.
 func (c searchRunCmd) changesSizes(state *karasuv1.SearchState) bool {
-	return len(c.asked.GetScaleOuts()) > 0 && len(state.GetClaims()) == 0 && slices.Equal(changedFlags(c.asked, state.GetSettings()), []string{"--nodes"})
+	return len(c.asked.GetScaleOuts()) > 0 && len(state.GetClaims()) == 0 && slices.Equal(changedFlags(c.asked, state), []string{"--nodes"})
 }
 
 // changeSizes continues a search with the command's sizes. It keeps its trials and its limits. A study keeps the measured sizes
@@ -143,9 +143,17 @@ func withoutFlag(words []string, name string) (kept []string) {
 	return kept
 }
 
-// listsLargestSizes reports whether a command lists only the largest of a study's sizes, as the one that extended it does.
-func listsLargestSizes(asked, stored *karasuv1.SearchSettings) bool {
+// listsSizesOfStudy reports whether a command lists all of a study's sizes except those that [searchRunCmd.changeSizes] keeps.
+func listsSizesOfStudy(asked *karasuv1.SearchSettings, state *karasuv1.SearchState) bool {
 	_, listed := dimensions(asked)
-	_, all := dimensions(stored)
-	return isStudy(stored) && slices.Equal(listed, all[max(len(all)-len(listed), 0):])
+	if len(listed) == 0 || !isStudy(state.GetSettings()) {
+		return false
+	}
+	_, all := dimensions(state.GetSettings())
+	needed := slices.DeleteFunc(all, func(n uint32) bool {
+		hasRun := slices.ContainsFunc(state.GetSteps(), func(s *karasuv1.SearchStep) bool { return s.GetRun().GetConfiguration().GetScaleOut() == n })
+		isKept := n < slices.Min(listed) || hasRun && n < slices.Max(listed)
+		return isKept && !slices.Contains(listed, n)
+	})
+	return slices.Equal(listed, needed)
 }
