@@ -9,6 +9,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/rationale"
+	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 )
 
@@ -18,6 +19,9 @@ import (
 // noiseRatio takes the place of [doubt.EqualRatio] for other goals than the lowest cost, and for GPUs. Their doubts are
 // about the curve's shape, so a witness is needed only where too few sizes have run to show one.
 const noiseRatio = 1.05
+
+// maxWitnessCost is how many times as much as the cheapest run a witness may cost, if the equally fast sizes are alike.
+const maxWitnessCost = 10
 
 // runtimes summarises a search's runs for the choice of a witness.
 type runtimes struct {
@@ -75,6 +79,8 @@ func (r runtimes) largest(measure func(model.Point) float64) (value float64) {
 }
 
 func nodesOf(p model.Point) float64 { return float64(p.Configuration.ScaleOut) }
+
+func coresOf(p model.Point) float64 { return nodesOf(p) * max(p.Resources.VCPUs, 1) }
 
 // memoryOf counts a GiB for each core of a machine type whose memory is unknown.
 func memoryOf(p model.Point) float64 {
@@ -158,18 +164,42 @@ func (ev *evaluation) largerWitness(r runtimes) int {
 		return -1
 	}
 	most := r.largest(memoryOf)
-	isLarger := func(p model.Point) bool { return memoryOf(p) > most }
+	qualifies := func(p model.Point) bool { return memoryOf(p) > most && ev.justifiesCost(r, p.Configuration) }
 	// More nodes of one type also add cores, so a sound job is faster on them, and no doubt remains.
 	hasTriedType := func(p model.Point) bool {
 		return slices.ContainsFunc(r.points, func(tried model.Point) bool {
 			return tried.OK > 0 && tried.Configuration.MachineType == p.Configuration.MachineType
 		})
 	}
-	ofTriedType := ev.nearestOpen(doubt.WitnessGrowth*most, memoryOf, func(p model.Point) bool { return isLarger(p) && hasTriedType(p) })
+	ofTriedType := ev.nearestOpen(doubt.WitnessGrowth*most, memoryOf, func(p model.Point) bool { return qualifies(p) && hasTriedType(p) })
 	if ofTriedType >= 0 || !r.checksWork {
 		return ofTriedType
 	}
-	return ev.nearestOpen(doubt.WitnessGrowth*most, memoryOf, isLarger)
+	return ev.nearestOpen(doubt.WitnessGrowth*most, memoryOf, qualifies)
+}
+
+// justifiesCost reports whether equal runtimes are worth the cost of a witness. Sound jobs are often equally fast on sizes that
+// are less than [doubt.WitnessGrowth] times apart, so those are a weak reason. The witness is assumed to be no faster than
+// they are, since its forecast relies on the scaling that is in question.
+func (ev *evaluation) justifiesCost(r runtimes, witness model.Configuration) bool {
+	fewestCores, shortestSeconds, cheapest := math.Inf(1), math.Inf(1), math.Inf(1)
+	for _, p := range r.points {
+		if i, seconds := candidateIndex(ev.problem, p.Configuration), math.Exp(p.LogRuntime); p.OK > 0 && i >= 0 {
+			fewestCores, shortestSeconds, cheapest = min(fewestCores, coresOf(p)), min(shortestSeconds, seconds), min(cheapest, ev.costOn(i, seconds))
+		}
+	}
+	areFarApart := r.largest(coresOf) >= doubt.WitnessGrowth*fewestCores
+	return areFarApart || ev.costOn(candidateIndex(ev.problem, witness), shortestSeconds) <= maxWitnessCost*cheapest
+}
+
+// costOn returns the cost of a run on a candidate in dollars, or in core hours if it has no price.
+func (ev *evaluation) costOn(candidate int, seconds float64) float64 {
+	c := &ev.problem.Candidates[candidate]
+	cost, isPriced := c.Value(search.Cost, seconds)
+	if !isPriced {
+		cost, _ = c.Value(search.CoreHours, seconds)
+	}
+	return cost
 }
 
 // hasLargerWitness reports whether one size has run to its end with far more memory than all other completed ones.
