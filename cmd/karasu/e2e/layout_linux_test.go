@@ -104,7 +104,7 @@ func TestAnotherLayoutRenewsNoStatedLimit(t *testing.T) {
 	const search = studyOfMD + "--nodes 1 --max-core-hours 8" + submitMD
 	w.types(search, "", 0, "8 core hours in 1 trial")
 	w.editScript("--ntasks-per-node=8", "--ntasks-per-node=2 --cpus-per-task=4")
-	w.types(search, "", 1, "it reached --max-core-hours")
+	w.types(search, "", 1, "another would exceed --max-core-hours")
 }
 
 func TestAdoptingAResultIsNoOtherLayout(t *testing.T) {

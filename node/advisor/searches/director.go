@@ -124,7 +124,7 @@ func (d *Director) ReviewTrials(ctx context.Context, req *connect.Request[karasu
 		out.TimedOut, out.PostponedBelow = gate.timedOut(), uint32(gate.postponedBelow())
 		out.Concluded = l.end(gate, "", 0) == karasuv1.TrialsEnd_TRIALS_END_CONCLUDED
 		for _, t := range claimedTrials(s.logbook) {
-			out.StopAfterSeconds[t.GetId()] = l.stopAfter(t)
+			out.StopAfterSeconds[t.GetId()] = l.stopAfter(gate, t)
 		}
 		return nil
 	}))
@@ -170,7 +170,7 @@ func (d *Director) ClaimTrial(ctx context.Context, req *connect.Request[karasuv1
 		s.Claim(sizeOf(t), next.GetRepeat())
 		s.LogTrial(t)
 		d.leases.renew(s.Job(), t.GetId())
-		out.Trial, out.StopAfterSeconds = t, l.stopAfter(t)
+		out.Trial, out.StopAfterSeconds = t, l.stopAfter(gate, t)
 		return nil
 	}))
 }

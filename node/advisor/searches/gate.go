@@ -96,6 +96,26 @@ func (g Gate) exceedsTimeLimit(expectedSeconds float64) bool {
 // slurmLateness is the number of seconds by which Slurm may let a job exceed its time limit.
 const slurmLateness = 30
 
+// OwnLimitSeconds returns the time after which the job's command gives up by itself, as under timeout(1), or 0 if no
+// trial has shown one. A longer run that has completed refutes it. A study needs none, since it climbs from its smallest size.
+func (g Gate) OwnLimitSeconds() (seconds float64) {
+	gaveUp := map[model.Configuration]bool{}
+	for _, t := range trialsWith(g.logbook, karasuv1.Outcome_OUTCOME_TIMEOUT) {
+		if t.GetCrashed() && !t.GetUncounted() {
+			gaveUp[sizeOf(t)] = true
+		}
+	}
+	for i := range g.runs {
+		if r := &g.runs[i]; r.Trial && r.Outcome == model.Timeout && gaveUp[r.Configuration] {
+			seconds = max(seconds, r.RuntimeSeconds)
+		}
+	}
+	if g.isStudy || seconds < g.longestSeconds {
+		return 0
+	}
+	return seconds
+}
+
 // timeouts returns the trials of a Slurm study that reached a time limit.
 func (g Gate) timeouts() []*karasuv1.LoggedTrial {
 	if !g.isStudy || g.script() == nil {

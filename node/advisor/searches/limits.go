@@ -25,6 +25,10 @@ const computeBoundLateness = 10
 // nearly the same, and only a completed run shows whether the sizes near it meet the target.
 const computeBoundExcess = 1.5
 
+// hungFactor is how many times as much as the dearest completed run a trial has cost when it seems to hang. A factor
+// on the runtime would let a large cluster spend far more.
+const hungFactor = 10
+
 // spentOut is the share of a trial for which nothing is left, since 0 would mean no limit.
 const spentOut = 1e-9
 
@@ -179,8 +183,8 @@ func (l limits) isAffordable(t *karasuv1.LoggedTrial) bool {
 
 // stopAfter returns the time in seconds after which a trial's command is ended; 0 is never.
 // A command needs time beside its job, such as to start a JVM, so the longest such time of the earlier
-// trials is added to [limits.lostAfter]. A cost limit that the user has stated may end the command sooner.
-func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
+// trials is added to [limits.lostAfter]. A cost limit may end the command sooner.
+func (l limits) stopAfter(gate Gate, t *karasuv1.LoggedTrial) float64 {
 	if endsItself := l.terms().GetShortSeconds() > 0; endsItself || !l.terms().GetStoppable() {
 		return 0
 	}
@@ -188,15 +192,31 @@ func (l limits) stopAfter(t *karasuv1.LoggedTrial) float64 {
 	for _, earlier := range l.logbook.GetTrials() {
 		overheadSeconds = max(overheadSeconds, earlier.GetOverheadSeconds())
 	}
-	return finiteOrZero(min(l.lostAfter(t)+overheadSeconds, l.spentAfter(t)))
+	lostSeconds := l.lostAfter(t) + overheadSeconds
+	if hasDefaultLimit := l.terms().GetMaxCostPerVersion(); hasDefaultLimit {
+		return finiteOrZero(min(lostSeconds, l.hangsAfter(gate, t)))
+	}
+	return finiteOrZero(min(lostSeconds, l.spentAfter(t)))
 }
 
-// spentAfter returns the time in seconds after which a trial reaches a stated cost limit, or +Inf. The default limit
-// only keeps trials from starting: nobody has asked that a job be cut off for it, which may leave its output empty.
-func (l limits) spentAfter(t *karasuv1.LoggedTrial) float64 {
-	if isDefault := l.terms().GetMaxCostPerVersion(); isDefault {
+// hangsAfter returns the time in seconds after which a trial has exceeded the default cost limit and seems to hang, or +Inf.
+// That limit alone stops no trial: nobody has asked that a job be cut off for it, which may leave its output empty.
+// The job's own size is never suspected, because the runs that it is compared with may be early crashes.
+func (l limits) hangsAfter(gate Gate, t *karasuv1.LoggedTrial) float64 {
+	dearest := 0.0
+	for _, step := range l.state.GetSteps() {
+		if step.GetRun().GetOutcome() == karasuv1.Outcome_OUTCOME_OK {
+			dearest = max(dearest, step.GetCostUsd())
+		}
+	}
+	if dearest == 0 || gate.isOwnSize(sizeOf(t)) {
 		return math.Inf(1)
 	}
+	return secondsUntil(max(l.remainingCost(t), hungFactor*dearest), t.GetEstimate().GetCostPerSecond())
+}
+
+// spentAfter returns the time in seconds after which a trial reaches a stated cost limit, or +Inf.
+func (l limits) spentAfter(t *karasuv1.LoggedTrial) float64 {
 	// Several trials may exceed their estimates, so each can use only its share of what is left.
 	e := t.GetEstimate()
 	share := e.GetCost() + max(l.remainingCost(t)-e.GetCost(), 0)/float64(l.terms().GetParallel())

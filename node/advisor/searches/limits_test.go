@@ -3,7 +3,10 @@ package searches
 import (
 	"math"
 	"testing"
+	"time"
 
+	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -55,13 +58,13 @@ func TestCoreHoursLimitATrialAsDollarsDo(t *testing.T) {
 		if !l.isAffordable(costing(3)) || l.isAffordable(costing(5)) {
 			t.Errorf("%v leaves %g, want 4", terms, l.remainingCost(nil))
 		}
-		if got := l.stopAfter(costing(3)); got != 8 {
+		if got := l.stopAfter(Gate{}, costing(3)); got != 8 {
 			t.Errorf("%v stops a trial after %g s, want 8", terms, got)
 		}
 	}
 }
 
-func TestTheDefaultLimitStopsNoTrialButALosingOneIsStopped(t *testing.T) {
+func TestTheDefaultLimitAloneStopsNoTrialButALosingOneIsStopped(t *testing.T) {
 	// The trial reaches the limit after 50 seconds, and the objective of the best run after 100.
 	trial := &karasuv1.LoggedTrial{Configuration: nodes(8), Estimate: &karasuv1.TrialEstimate{CostPerSecond: 1, ObjectivePerSecond: 2}}
 	for name, c := range map[string]struct {
@@ -78,8 +81,63 @@ func TestTheDefaultLimitStopsNoTrialButALosingOneIsStopped(t *testing.T) {
 		if c.hasBest {
 			l.state.Steps = []*karasuv1.SearchStep{{Run: &karasuv1.Run{Configuration: nodes(4)}, TypicalObjective: new(200.0)}}
 		}
-		if got := l.stopAfter(trial); math.Round(got) != c.want {
+		if got := l.stopAfter(Gate{}, trial); math.Round(got) != c.want {
 			t.Errorf("with %s, the trial is stopped after %g s, want %g", name, got, c.want)
+		}
+	}
+}
+
+func TestTheDefaultLimitStopsATrialThatHangs(t *testing.T) {
+	// The trial of a study costs a dollar a second, and $40 are left.
+	trial := &karasuv1.LoggedTrial{Configuration: nodes(8), Estimate: &karasuv1.TrialEstimate{CostPerSecond: 1}}
+	ofTable := model.Run{Configuration: jobs.Configuration(nodes(8)), Outcome: model.OK}
+	ofProduction := ofTable
+	ofProduction.Start = time.Unix(1e9, 0)
+	for name, c := range map[string]struct {
+		completedUSD []float64
+		baseline     *karasuv1.Configuration
+		imported     []model.Run
+		want         float64
+	}{
+		"after runs for up to $7":      {completedUSD: []float64{7, 3}, want: 70},
+		"after runs for cents":         {completedUSD: []float64{0.02, 0.03}, want: 40},
+		"before a run has completed":   {want: 0},
+		"on the baseline":              {completedUSD: []float64{0.02, 0.03}, baseline: nodes(8), want: 0},
+		"beside the baseline":          {completedUSD: []float64{7}, baseline: nodes(4), want: 70},
+		"on the size of production":    {completedUSD: []float64{7}, imported: []model.Run{ofProduction}, want: 0},
+		"on a size of a table of runs": {completedUSD: []float64{7}, imported: []model.Run{ofTable}, want: 70},
+	} {
+		terms := &karasuv1.TrialTerms{Stoppable: true, Parallel: 1, MaxCostUsd: 50, MaxCostPerVersion: true, Baseline: c.baseline}
+		s := &Search{Settings: &karasuv1.SearchSettings{MinEfficiency: 0.7}, logbook: &karasuv1.Logbook{Terms: terms, Trials: []*karasuv1.LoggedTrial{{Cost: 10}}}}
+		failed := &karasuv1.SearchStep{Run: &karasuv1.Run{Outcome: karasuv1.Outcome_OUTCOME_FAILED}, CostUsd: new(9.0)}
+		state := &karasuv1.SearchState{Settings: s.Settings, CostBasis: "list prices", Steps: []*karasuv1.SearchStep{failed}}
+		for _, usd := range c.completedUSD {
+			state.Steps = append(state.Steps, &karasuv1.SearchStep{Run: &karasuv1.Run{Outcome: karasuv1.Outcome_OUTCOME_OK}, CostUsd: &usd})
+		}
+		if got := (limits{state, s.logbook}).stopAfter(s.Gate(c.imported), trial); math.Round(got) != c.want {
+			t.Errorf("%s, the trial is stopped after %g s, want %g", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyACommandThatGivesUpHasItsOwnLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		gaveUp, wasEdited      bool
+		completedSeconds, want float64
+	}{
+		"a command that gave up":      {gaveUp: true, completedSeconds: 3000, want: 7200},
+		"a trial that was stopped":    {completedSeconds: 3000},
+		"a command that was edited":   {gaveUp: true, wasEdited: true, completedSeconds: 3000},
+		"a job that once took longer": {gaveUp: true, completedSeconds: 9000},
+	} {
+		timeout := &karasuv1.LoggedTrial{Configuration: nodes(4), Outcome: karasuv1.Outcome_OUTCOME_TIMEOUT, Crashed: c.gaveUp, Uncounted: c.wasEdited}
+		s := &Search{logbook: &karasuv1.Logbook{Trials: []*karasuv1.LoggedTrial{timeout}}}
+		gate := s.Gate([]model.Run{
+			{Configuration: jobs.Configuration(nodes(8)), Trial: true, Outcome: model.OK, RuntimeSeconds: c.completedSeconds},
+			{Configuration: jobs.Configuration(nodes(4)), Trial: true, Outcome: model.Timeout, RuntimeSeconds: 7200},
+		})
+		if got := gate.OwnLimitSeconds(); got != c.want {
+			t.Errorf("%s has a limit of %g s, want %g", name, got, c.want)
 		}
 	}
 }

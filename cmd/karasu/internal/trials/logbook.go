@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/wrapper"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -139,7 +140,7 @@ func (r *Runner) log(ctx context.Context, t *trial) (err error) {
 		m.Phase = karasuv1.TrialPhase_TRIAL_PHASE_WITHDRAWN
 	case settled:
 		m.Phase, m.Outcome, m.Cost = karasuv1.TrialPhase_TRIAL_PHASE_SETTLED, wire.FromOutcome(t.Outcome), t.Cost
-		m.WallSeconds, m.OverheadSeconds, m.Crashed = t.ending.WallSeconds, t.OverheadSeconds, t.crashed()
+		m.WallSeconds, m.OverheadSeconds, m.Crashed = t.ending.WallSeconds, t.OverheadSeconds, t.crashed() || t.gaveUp()
 		if held := t.ending.Slurm; held != nil {
 			hours := t.ending.HeldSeconds() / secondsPerHour
 			m.BillingHours, m.GpuHours = held.Billing*hours, float64(held.GPUs)*hours
@@ -149,6 +150,14 @@ func (r *Runner) log(ctx context.Context, t *trial) (err error) {
 		}
 	}
 	return r.Logbook.SaveTrial(ctx, m)
+}
+
+// gaveUp reports whether a trial has reached a time limit of its own command. One that exits as timeout(1) does when it is
+// due to be stopped has only obeyed the search.
+func (t *trial) gaveUp() bool {
+	const rounding = 1 // the announced limit has whole seconds
+	wasDue := t.StopSeconds > 0 && max(t.ending.StatedSeconds, t.ending.WallSeconds)+rounding >= t.StopSeconds
+	return t.Outcome == model.Timeout && t.ending.ExitCode != 0 && !wasDue
 }
 
 // retire moves a settled trial from the journal to the daemon.

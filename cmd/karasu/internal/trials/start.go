@@ -91,12 +91,12 @@ func (r *Runner) launch(ctx context.Context, t *trial, assigned *karasuv1.ClaimT
 	}
 	e := assigned.GetTrial().GetEstimate()
 	t.Estimate = estimate{e.GetSeconds(), e.GetCost(), e.GetCostPerSecond(), e.GetObjectivePerSecond()}
-	t.EarlierRuns = int(assigned.GetEarlierRuns())
+	t.EarlierRuns, t.StopSeconds = int(assigned.GetEarlierRuns()), r.stopAfter(t, assigned.GetStopAfterSeconds())
 	if err := t.SaveNotes(t.notes); err != nil || r.interrupted() {
 		return false, err
 	}
 	launch := r.launchOf(t)
-	launch.StopAfterSeconds = r.stopAfter(t, assigned.GetStopAfterSeconds())
+	launch.StopAfterSeconds = t.StopSeconds
 	if remark := assigned.GetRemark(); remark != "" {
 		r.Note("%s", remark)
 	}

@@ -27,7 +27,7 @@ type Limits struct {
 	USD float64
 	// CoreHours takes its place without prices. 0 is no limit.
 	CoreHours float64
-	// HasDefaultCost is true if the user has stated neither. The limit then only keeps trials from starting.
+	// HasDefaultCost is true if the user has stated neither. The limit then stops only a trial that seems to hang.
 	HasDefaultCost bool
 	// StopsAtCost is true if a trial is ended at that limit, although its launcher is not stoppable. Only one may run at a time.
 	StopsAtCost bool
