@@ -12,7 +12,7 @@ import (
 // CrashFinder returns the lines that suggest a crash at the end of some output files, by their hashes.
 type CrashFinder func(paths ...string) map[string]string
 
-// WithHarmlessLines returns the launcher with the hashes of the errors that its Slurm job prints on every size.
+// WithHarmlessLines returns the launcher with the hashes of the errors that its Slurm job is known to survive.
 // The caller saves its sizing.
 func (l *Launcher) WithHarmlessLines(hashes []string) (*Launcher, error) {
 	site := l.job.Site

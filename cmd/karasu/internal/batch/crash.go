@@ -40,8 +40,21 @@ func OwnError(paths ...string) string {
 	return lastLine
 }
 
-// crashLine matches errors that a program which has done its work is unlikely to print.
-var crashLine = lazyregexp.New(`(?i)out ?of ?memory|segmentation fault|^[\w.]+(Error|Exception): |\bfatal error\b|command not found$`)
+const (
+	// namedException begins the last line of a traceback, and graveError is what a program does not survive.
+	namedException = `^[\w.]+(Error|Exception): `
+	graveError     = `out ?of ?memory|segmentation fault|\bfatal error\b|command not found$`
+)
+
+var (
+	// crashLine matches errors that a program which has done its work is unlikely to print.
+	crashLine = lazyregexp.New(`(?i)` + graveError + `|` + namedException)
+	// graveLine adds the exceptions for a lack of memory, such as MemoryError.
+	graveLine = lazyregexp.New(`(?i)` + graveError + `|memory|alloc`)
+)
+
+// IsGrave reports whether a line of [FinalCrashLines] is more than a named exception, which programs also print when they retry or exit.
+func IsGrave(line string) bool { return graveLine.MatchString(line) }
 
 // varying matches the words of a line that can differ between sizes: those with a digit, and paths.
 var varying = lazyregexp.New(`\S*[\d/]\S*`)

@@ -62,6 +62,22 @@ func TestOnlyASureSignOfACrashIsQuotedFromASuccessfulJob(t *testing.T) {
 	}
 }
 
+func TestOnlyANamedExceptionMayBeSurvived(t *testing.T) {
+	for line, want := range map[string]bool{
+		"ChildProcessError: [Errno 10] No child processes":      false,
+		"requests.ConnectionError: retrying in 5 s":             false,
+		"MemoryError: Unable to allocate 8.00 GiB for an array": true,
+		"RuntimeError: std::bad_alloc":                          true,
+		"RuntimeError: a worker died of a segmentation fault":   true,
+		"Fatal error: too many warnings":                        true,
+		"job.sh: line 4: gmx: command not found":                true,
+	} {
+		if got := IsGrave(line); got != want {
+			t.Errorf("%q is grave: %t, want %t", line, got, want)
+		}
+	}
+}
+
 func TestAnErrorIsRecognisedOnAnotherSize(t *testing.T) {
 	s := newSite(t, map[string]string{
 		"small": "/spool/job7/slurm_script: line 4: module: command not found\nrank 0: out of memory\n",

@@ -23,7 +23,7 @@ import (
 type crashStatus string
 
 const (
-	// noCrash trials have no errors, or only those that every size prints, or that the script's own size prints in the expected time.
+	// noCrash trials have no errors, or only those that every size prints, or that [situation.judgeByOwnSize] finds harmless.
 	noCrash crashStatus = ""
 	// suspectedCrash trials have not been compared with the script's own size and one other.
 	suspectedCrash crashStatus = "suspected"
@@ -36,6 +36,8 @@ type errorLines struct {
 	// All include the Final ones, which the program printed just before it ended by itself.
 	All, Final []string    `json:",omitempty"`
 	Status     crashStatus `json:",omitempty"`
+	// AreExceptions is true if no final line [batch.IsGrave].
+	AreExceptions bool `json:",omitempty"`
 	// RunID is that of the trial's run, if there are final lines.
 	RunID string `json:",omitempty"`
 }
@@ -59,6 +61,7 @@ func (r *Runner) readErrors(t *trial) {
 		final = batch.FinalCrashLines(r.logsOf(t)...)
 	}
 	found := &errorLines{All: slices.Sorted(maps.Keys(all)), Final: slices.Sorted(maps.Keys(final))}
+	found.AreExceptions = len(final) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(final)), batch.IsGrave)
 	for _, hash := range found.Final {
 		r.Note("warning: %s: the job succeeded, but printed: %s", t.Configuration, final[hash])
 	}
@@ -92,9 +95,14 @@ func (s *situation) judgeErrors(t *trial) crashStatus {
 
 // judgeByOwnSize judges a trial with an error that some sizes do not print. A late crash lies on the curve too, so that
 // is not enough. The error is harmless if the script's own size, on which the job is known to work, also prints it.
+// A job without such a size has no control, and is believed if the error is only a named exception. A pool of workers may print
+// one at every exit, and failing those trials would leave the job on one rank. The price is that a late exception passes too.
 func (s *situation) judgeByOwnSize(t *trial) crashStatus {
 	if t.crashStatus() == hiddenCrash || !s.liesOnCurve(t) {
 		return hiddenCrash
+	}
+	if lacksOwnSize := s.ownSize().ScaleOut == 0; lacksOwnSize && t.Errors.AreExceptions {
+		return noCrash
 	}
 	control := s.trialOnOwnSize()
 	if control == nil && s.isUntried(s.ownSize()) && s.nearestToOwn(s.isUntried) == s.ownSize() {
@@ -152,7 +160,7 @@ func (s *situation) suspectsCrash() bool {
 	return slices.ContainsFunc(s.presentTrials(), func(t *trial) bool { return t.crashStatus() == suspectedCrash })
 }
 
-// harmlessLines returns the hashes of the errors that every size has printed, or that the script's own size has survived.
+// harmlessLines returns the hashes of the errors that every size has printed, or that the script's own size or a believed trial has survived.
 func (s *situation) harmlessLines() []string {
 	if !s.hasControls() {
 		return nil
@@ -160,7 +168,13 @@ func (s *situation) harmlessLines() []string {
 	if control := s.trialOnOwnSize(); control != nil {
 		return control.Errors.All
 	}
-	return slices.DeleteFunc(slices.Clone(s.inspected()[0].Errors.All), func(hash string) bool { return !s.isPrintedByAll(hash) })
+	harmless := slices.DeleteFunc(slices.Clone(s.inspected()[0].Errors.All), func(hash string) bool { return !s.isPrintedByAll(hash) })
+	for _, t := range s.inspected() {
+		if t.crashStatus() == noCrash {
+			harmless = append(harmless, t.Errors.Final...)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(harmless)))
 }
 
 func (r *Runner) setCrashStatus(t *trial, status crashStatus) {

@@ -115,7 +115,7 @@ type Result struct {
 	Lacking []string
 	// Killed are the sizes of the trials that were [wrapper.Ending.Killed], including those of earlier commands.
 	Killed []string
-	// HarmlessLines are the hashes of the errors that every size has printed.
+	// HarmlessLines are the hashes of the errors that the trials have shown to be harmless.
 	HarmlessLines []string
 	// ClosedOn is the size of the closing run that [Runner.Close] has made, or "".
 	ClosedOn string
