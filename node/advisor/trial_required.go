@@ -4,20 +4,23 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 )
 
 // orRequired returns the trial that the search's gate requires, or else the advised one.
-func (t *evidence) orRequired(advised policy.Trial, p *search.Problem, incumbent int) policy.Trial {
+func (ev *evaluation) orRequired() trial {
+	next := ev.trial
 	var result model.Configuration
-	wouldStop := advised.Stop || advised.Next < 0
-	if wouldStop && incumbent >= 0 && len(t.claims) == 0 {
-		result = p.Candidates[incumbent].Configuration
+	if wouldStop := next.Stop || next.Next < 0; wouldStop && len(ev.claims) == 0 {
+		result = ev.incumbentSize()
 	}
-	size, reason := t.gate.Required(result)
-	if reason == "" || slices.Contains(t.claims, size) {
-		return advised
+	size, reason := ev.gate.Required(result)
+	if reason == "" || slices.Contains(ev.claims, size) {
+		return next
 	}
-	return policy.Trial{Next: candidateIndex(p, size), RunnerUp: -1, Reason: reason}
+	next.Trial = policy.Trial{Next: candidateIndex(ev.problem, size), RunnerUp: -1, Reason: reason}
+	if ev.goal.IsStudy() { // a flat curve would end the study, although only this size shows whether its trials have done the work
+		next.isWitness = ev.runtimes().isFlat
+	}
+	return next
 }

@@ -10,31 +10,34 @@ import (
 // The reasons for a trial that is required whatever the models advise.
 const (
 	controlReason   = "the next trial shows how the job's behaviour depends on its size"
-	allFailedReason = "every trial has failed, so the script's own size is next"
-	baselineReason  = "every trial has failed, so the baseline is next"
-	shrinkReason    = "the script's own size is measured before the job gets a smaller one"
+	allFailedReason = "every trial has failed, so the job's own size is next"
+	shrinkReason    = "the job's own size is measured before the job gets a smaller one"
 )
 
 // Required returns the size that must be the next trial, with a reason for users, or "" if there is none. result
 // is the size on which the search would otherwise stop, or zero if it would go on.
 func (g Gate) Required(result model.Configuration) (_ model.Configuration, reason string) {
-	terms := g.logbook.GetTerms()
-	if control := jobs.Configuration(terms.GetControlSize()); g.isOpen(control) {
+	if control := jobs.Configuration(g.logbook.GetTerms().GetControlSize()); g.isOpen(control) {
 		return control, controlReason
 	}
-	if baseline := g.Baseline(); g.script() == nil && g.isOpen(baseline) && g.needsKnownSize() {
-		return baseline, baselineReason
-	}
-	own := model.Configuration{MachineType: g.script().GetMachineType(), ScaleOut: int(g.script().GetScaleOut())}
+	own := g.ownSize()
 	shrinksJob := result.MachineType == own.MachineType && result.ScaleOut < own.ScaleOut
 	switch {
 	case !g.isOpen(own):
-	case g.isStudy && shrinksJob && terms.GetMeasuresOwnSize(): // it may be far faster than the curve suggests, as when its data fit the caches
+	case g.isStudy && shrinksJob: // the smaller sizes may have crashed, or the job's data may fit the caches only there
 		return own, shrinkReason
 	case g.needsKnownSize():
 		return own, allFailedReason
 	}
 	return model.Configuration{}, ""
+}
+
+// ownSize returns the size on which the job is known to work: that of its Slurm script, or else its baseline. It may be zero.
+func (g Gate) ownSize() model.Configuration {
+	if script := g.script(); script != nil {
+		return model.Configuration{MachineType: script.GetMachineType(), ScaleOut: int(script.GetScaleOut())}
+	}
+	return g.Baseline()
 }
 
 // Repeats returns the number of runs that the user wants on each size that decides the result. It is at least 1.
