@@ -58,6 +58,8 @@ type request struct {
 	// value is none. comparedAdded is true if it was no candidate otherwise.
 	compared      model.Configuration
 	comparedAdded bool
+	// studyBaseline is the baseline of a study's search, which joins its default sizes. It may be zero.
+	studyBaseline model.Configuration
 	// startsFromCompared is true while a search's candidates are frozen around that configuration.
 	startsFromCompared bool
 	// accelerated is true if the default candidates were frozen on machines with accelerators.

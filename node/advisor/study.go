@@ -56,7 +56,8 @@ func (a *Advisor) aimedAtStudy(r request) request {
 // withReference adds to a study's candidates the size that efficiency is relative to. It is the smallest that is allowed
 // or, if sizes are listed, the smallest on which one of the job's runs has completed. A search also keeps the measured sizes
 // between that and the listed ones, so that a study which is extended cannot end below its earlier result. One that lists
-// none keeps all of them, because labels give it the default sizes of another machine type.
+// none keeps all of them, because labels give it the default sizes of another machine type. It also gets its
+// baseline, which must run before the job gets a smaller size.
 func (r request) withReference(choices []catalog.Choice, runs []model.Run) []catalog.Choice {
 	if len(choices) == 0 {
 		return choices
@@ -66,6 +67,9 @@ func (r request) withReference(choices []catalog.Choice, runs []model.Run) []cat
 	listsNone := len(r.settings.GetScaleOuts())+len(r.settings.GetConfigurations()) == 0
 	if listsNone {
 		below = append(below, r.smallestAllowed(smallest.Machine))
+	}
+	if listsNone && r.studyBaseline.MachineType == smallest.Configuration.MachineType {
+		below = append(below, r.studyBaseline.ScaleOut)
 	}
 	if r.advising() {
 		runs = r.past.runs
