@@ -69,7 +69,7 @@ func (found *answer) rule(q question, standing rationale.Standing) ruled {
 func (found *answer) proposal(q question) rationale.Proposal {
 	ev := found.model
 	p := rationale.Proposal{
-		Goal: rationale.GoalOf(ev.goal.ObjectiveNames(), found.scaling.GetMinEfficiency()), Stated: q.baseline, TargetSeconds: ev.goal.Deadline,
+		Stated: q.baseline, TargetSeconds: ev.goal.Deadline,
 		IsOfSearch: found.concluded != nil || found.scaling != nil, ListsSizes: !q.stated.Listed.IsZero(),
 		AddsMemory:      found.review.analysis.GetAdvice().GetAction() == report.ActionAddMemory,
 		FollowsFailures: ev.neverCompleted() || ev.whyOutgrown() != "",

@@ -74,7 +74,7 @@ func (a *Advisor) SweepFor(ctx context.Context, standing rationale.Standing, req
 		f.basis.Notes = append(f.basis.Notes, "a run on the chosen size is expected to exceed the budget, at "+report.Dollars(usd))
 	}
 	out.Predictions = f.predictions
-	if standing != nil && standing.Rule(proposalOfSweep(out, wanted.ObjectiveNames())).IsInDoubt() {
+	if standing != nil && standing.Rule(proposalOfSweep(out)).IsInDoubt() {
 		out.Answer, out.Choice = nil, nil
 		if curve := out.GetScaling(); curve != nil {
 			curve.ChosenNodes, curve.MinEfficiency = 0, 0
@@ -83,8 +83,7 @@ func (a *Advisor) SweepFor(ctx context.Context, standing rationale.Standing, req
 	return out, nil
 }
 
-func proposalOfSweep(s *karasuv1.SweepResponse, objective string) rationale.Proposal {
-	p := rationale.Proposal{Goal: rationale.GoalOf(objective, s.GetScaling().GetMinEfficiency())}
+func proposalOfSweep(s *karasuv1.SweepResponse) (p rationale.Proposal) {
 	if chosen := cmp.Or(s.GetAnswer().GetChoice(), s.GetChoice()); chosen != nil {
 		p.Size = &karasuv1.Configuration{MachineType: chosen.GetMachineType(), ScaleOut: chosen.GetNodes()}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/runs/doubt"
-	"github.com/karasu-project/karasu/node/runs/rationale"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 )
@@ -60,7 +59,7 @@ func (ev *evaluation) runtimes() (r runtimes) {
 		}
 	}
 	work, ofWork := doubt.OfWork(r.points, ev.counted, ev.problem.Style)
-	r.checksWork = work != nil && rationale.GoalOfSearch(ev.settings) == rationale.LowestCost
+	r.checksWork = work != nil && !ev.goal.IsStudy() && slices.Contains([]string{"", "cost", "core-hours"}, ev.settings.GetObjective())
 	r.areEqual = doubt.Spread(r.points) <= noiseRatio || r.checksWork && doubt.Spread(r.points) <= doubt.EqualRatio
 	r.isFlat = slices.ContainsFunc(slices.Concat(doubt.OfCurve(r.points, ev.problem.Style), ofWork), func(d doubt.Doubt) bool {
 		return d.Kind == doubt.Flat || d.Kind == doubt.EqualRuntimes && r.checksWork

@@ -72,7 +72,7 @@ func (s *Service) Recommend(ctx context.Context, req *connect.Request[karasuv1.R
 
 // proposalOf returns what a search would advise.
 func proposalOf(state *karasuv1.SearchState) rationale.Proposal {
-	return rationale.Proposal{Size: searches.BestSize(state), Goal: rationale.GoalOfSearch(state.GetSettings()), IsOfSearch: true}
+	return rationale.Proposal{Size: searches.BestSize(state), IsOfSearch: true}
 }
 
 func inquiryOf(state *karasuv1.SearchState) tuning.Inquiry {
@@ -98,6 +98,9 @@ func (s *Service) addDoubts(ctx context.Context, state *karasuv1.SearchState) (e
 	if !mayListRuns(ctx) {
 		for _, d := range state.GetDoubts() {
 			d.Finding = "this token may not read the details"
+			if d.GetWithholding() != nil {
+				d.Withholding.FirstTrial = nil
+			}
 		}
 	}
 	return nil

@@ -26,6 +26,9 @@ func TestDoubtsAreWordedFromTheirValues(t *testing.T) {
 		d := &karasuv1.Doubt{
 			Job: "j", Finding: source.Finding, Reason: string(c.reason), Remedy: source.Remedy(), ConcernsOnlyPeers: source.ConcernsOnlyPeers(), AssumesCores: c.assumesCores,
 		}
+		if !source.ConcernsOnlyPeers() {
+			d.Withholding = &karasuv1.Withholding{}
+		}
 		public, private := strings.Join(DescribeDoubts([]*karasuv1.Doubt{d}), ""), strings.Join(DescribeOwnDoubts([]*karasuv1.Doubt{d}), "")
 		if !strings.Contains(public, c.public) || !strings.Contains(private, c.private) || c.private == "" && private != "" {
 			t.Errorf("%v is described as %q, and in a private home as %q", d, public, private)

@@ -76,8 +76,7 @@ func (c scored) describe() string {
 // isListed reports whether a case loses over twofold, breaches the law, or lacks an answer.
 func (c scored) isListed() bool {
 	return slices.ContainsFunc(c.answers, func(a answer) bool {
-		asksForBaseline := a.outlet == run && c.trialCost == 0 // as it does after nearly every table
-		return c.loss(a) > badLoss || c.isBreach(c.goal, a) || a.isMissing() && !asksForBaseline
+		return c.loss(a) > badLoss || c.isBreach(c.goal, a) || a.isMissing()
 	})
 }
 
@@ -155,7 +154,7 @@ func (r results) table() string {
 func (r results) file() string {
 	var text strings.Builder
 	text.WriteString("make scorecard writes this file, and scorecard.md explains it.\n\n" + r.table())
-	text.WriteString("\nThese cases lose over twofold, breach the law, or lack an answer other than that of karasu run after an import:\n\n")
+	text.WriteString("\nThese cases lose over twofold, breach the law, or lack an answer:\n\n")
 	for _, k := range kinds {
 		for _, c := range only(r[k.name], scored.isListed) {
 			fmt.Fprintln(&text, k.name, c.describe())

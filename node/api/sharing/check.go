@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
@@ -66,7 +67,7 @@ func (c Checker) RaisedDoubts(ctx context.Context, job string) (out []*karasuv1.
 
 func (v Checked) messages(w model.Workload) (out []*karasuv1.Doubt) {
 	for _, d := range v.Doubts {
-		out = append(out, doubtMessage(w, d, v.Sizes))
+		out = append(out, doubtMessage(w, d))
 	}
 	return out
 }
@@ -111,6 +112,7 @@ func (c Checker) check(ctx context.Context, counted []model.Run, slow ...doubt.S
 			node, _, _ := c.lookup(counted[0].Workload.Infrastructure, machineType)
 			return node
 		},
+		IsHistory:   isImportedHistory(main),
 		IsOversized: func() bool { return c.isOversized(ctx, main) },
 	}
 	if doubt.HasSeveralSizes(main) {
@@ -122,6 +124,12 @@ func (c Checker) check(ctx context.Context, counted []model.Run, slow ...doubt.S
 	}
 	out.Verdict = doubt.Judge(e)
 	return out
+}
+
+// isImportedHistory leaves out the runs of karasu run, whose size may have come from doubted trials.
+func isImportedHistory(runs []model.Run) bool {
+	_, isKnown := jobs.SizeInProduction(slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return job.IsProduction(r.Origin) }))
+	return isKnown
 }
 
 // maxReadLogs bounds the runs for which a log is looked for.

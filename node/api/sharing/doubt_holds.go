@@ -156,12 +156,13 @@ func (h *doubtHolds) follow(w model.Workload, r review, c consent) (all findings
 	var raised []heldDoubt
 	for _, d := range r.Doubts {
 		raised = append(raised, newHeldDoubt(d, h.program, r.Counted))
-		all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, sizes: r.Sizes})
+		all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced})
 	}
 	// An inherited doubt without runs stays stored, because the runs of an earlier version may count again.
 	for _, old := range inherited {
 		if d := old.doubt(); !isRaised(old) && old.isAboutAnyOf(r.Counted) {
-			all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, inherited: true, sizes: r.Sizes})
+			d.Effect = r.Facts.EffectOf(d)
+			all = append(all, finding{Doubt: d, workload: w, decision: c.decisions[d.ID(w)], replaced: c.replaced, inherited: true})
 		}
 	}
 	if r.Revision == h.db.Revision(w) { // a slow caller must not undo what a later review has stored

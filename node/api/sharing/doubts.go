@@ -27,7 +27,6 @@ type finding struct {
 	replaced bool
 	// inherited is true if only an earlier release has raised the doubt.
 	inherited bool
-	sizes     doubt.SizeFacts
 }
 
 type findings []finding
@@ -139,7 +138,7 @@ func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv
 		if err != nil {
 			return nil, err
 		}
-		m := doubtMessage(f.workload, f.Doubt, f.sizes)
+		m := doubtMessage(f.workload, f.Doubt)
 		m.Confirmed = slices.Contains(confirmed[job], f.Key())
 		m.Published = len(curve.sizes) > 0 && !f.replaced
 		m.AssumesCores = f.workload.Infrastructure == model.Unlabelled && f.Reason() == model.DoubtGuessedReading && !s.hasKnownUnit(ctx, f.workload)
@@ -157,23 +156,37 @@ func (s *Service) messagesOf(ctx context.Context, open findings) (out []*karasuv
 	return out, nil
 }
 
-func doubtMessage(w model.Workload, d doubt.Doubt, sizes doubt.SizeFacts) *karasuv1.Doubt {
+func doubtMessage(w model.Workload, d doubt.Doubt) *karasuv1.Doubt {
 	reason := d.Reason()
 	if reason == "" || reason == model.DoubtStated {
 		reason = "other"
 	}
-	m := &karasuv1.Doubt{
+	return &karasuv1.Doubt{
 		Job: w.Job, Kind: string(d.Kind), Reason: string(reason), Finding: d.Finding, Causes: d.Kind.Causes(), Remedy: d.Remedy(),
 		Provisional: d.Provisional, ConcernsOnlyPeers: d.ConcernsOnlyPeers(), Unlabelled: !w.Topic().IsLabelled(),
-		ScalesUpToFastSize: d.ScalesUpToFastSize,
+		Withholding: withholdingMessage(d.Effect), EndsStudy: d.Effect.EndsStudy,
 	}
-	if d.Kind.IsAboutShape() && sizes.Work != nil {
-		m.Work = &karasuv1.WorkEvidence{EqualRuntimes: sizes.Work.HasEqualRuntimes, SuspectSizes: sizes.Work.Suspects, MayBeCommunication: sizes.Work.MayBeCommunication}
+}
+
+func withholdingMessage(e doubt.Effect) *karasuv1.Withholding {
+	if !e.Withholds {
+		return nil
 	}
-	if m.GetWork() != nil || d.Kind.IsAboutFailures() {
-		m.TriedSizes = sizes.Tried
+	m := &karasuv1.Withholding{ClearingSizes: spelled(e.ClearedBy)}
+	if s := e.Step; s.Exists() {
+		m.Step = &karasuv1.RuntimeStep{FastSize: s.Fast.String(), SlowSize: s.Slow.String(), TrustedSizes: spelled(s.Trusted)}
+	}
+	if first := e.FirstTrial; first.Seconds > 0 {
+		m.FirstTrial = &karasuv1.HeavyTrial{Size: first.Size.String(), RuntimeSeconds: first.Seconds, LargestSize: first.Largest.String()}
 	}
 	return m
+}
+
+func spelled(sizes []model.Configuration) (names []string) {
+	for _, size := range sizes {
+		names = append(names, size.String())
+	}
+	return names
 }
 
 // maxNamedJobs bounds the jobs of one request for doubts.

@@ -45,7 +45,6 @@ func (s *Service) standingOfLogs(ctx context.Context, j *sizing.Assessment) (sta
 		return standing
 	}
 	standing.Doubts = s.doubtsOfLogs(ctx, counted)
-	standing.Completed = handover.CompletedAmong(history.Plain(counted))
 	if size, isKnown := jobs.SizeInProduction(history.Plain(counted)); isKnown {
 		standing.Usual = wire.FromConfiguration(size)
 	}

@@ -21,7 +21,7 @@ func TestADoubtAboutLogsThatAreNotStoredKeepsTheirSize(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(dir, fmt.Sprint("application_", day)), l.written(t, day).text, 0o600))
 	}
 	s, _, err := ReadLogs(t.Context(), []string{dir}, LogOptions{Doubts: func(_ context.Context, counted []*history.Run) []*karasuv1.Doubt {
-		return []*karasuv1.Doubt{{Job: "orders", Kind: "rising", Finding: fmt.Sprint(len(counted), " runs rise")}}
+		return []*karasuv1.Doubt{{Job: "orders", Kind: "rising", Finding: fmt.Sprint(len(counted), " runs rise"), Withholding: &karasuv1.Withholding{}}}
 	}})
 	must(t, err)
 	j, err := s.Job(t.Context(), &karasuv1.AnalyzeJobRequest{Job: "orders"})

@@ -168,8 +168,7 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 		standing = s.standingOfLogs(ctx, j)
 	}
 	ruling := standing.Rule(rationale.Proposal{
-		Size: wire.FromConfiguration(a.advice.Size), Goal: rationale.GoalOf(wanted.ObjectiveNames(), wanted.MinEfficiency),
-		TargetSeconds: wanted.Deadline, FollowsFailures: restsOnFailures(j, a.advice),
+		Size: wire.FromConfiguration(a.advice.Size), TargetSeconds: wanted.Deadline, FollowsFailures: restsOnFailures(j, a.advice),
 	})
 	if ruling.IsInDoubt() {
 		a.job = onKeptSize(j, request, jobs.Configuration(ruling.Size))

@@ -41,8 +41,10 @@ type Facts struct {
 	Own *karasuv1.Configuration
 	// LargestTrial is the largest size on which a trial has completed, and Imported the size of the job's imported runs.
 	LargestTrial, Imported *karasuv1.Configuration
-	// Interim has no size unless the job is in doubt. It and Imported are read only if a decision without them has no settled size.
-	Interim Decision
+	// BestCompleted is the best size on which the job has completed, and that its command can apply. Interim is zero unless the job is
+	// in doubt. These two and Imported are read only if a decision without them has no settled size.
+	BestCompleted *karasuv1.Configuration
+	Interim       Decision
 	// Possible are the sizes that the job's command can request, and PossibleBefore those of its previous run. nil is all.
 	Possible, PossibleBefore *karasuv1.PossibleSizes
 	Events
@@ -99,14 +101,18 @@ func Decide(f Facts) Decision {
 		return Decision{Baseline{Size: size}, origin, rationale.Lost}
 
 	// 3. A job in doubt without a size of its own gets that of its imported runs in production, or else an interim one.
-	case f.Interim.Size != nil && present.Settled() == nil && f.Own == nil:
-		if f.Imported != nil {
+	// If there is none, it keeps any on which it runs already.
+	case f.Interim.Objection != rationale.None && present.Settled() == nil && f.Own == nil:
+		switch {
+		case f.Imported != nil:
 			return Decision{Baseline{Size: f.Imported, AwaitsSearch: f.Search != nil}, rationale.Imported, objection}
+		case f.Interim.Size == nil && present.Size != nil:
+			return Decision{present, rationale.Kept, f.Interim.Objection}
 		}
 		return f.Interim
 
 	// 4. A job in production keeps its baseline, unless its search has news for it, to which there is no objection.
-	case !f.starts() && (objection != rationale.None || !f.followsSearch()):
+	case !f.starts() && !f.leavesInterimSize() && (objection != rationale.None || !f.followsSearch()):
 		if present.FromSearch {
 			present.Size = nearestPossible(present.Size, f.Possible)
 		}
@@ -125,13 +131,15 @@ func Decide(f Facts) Decision {
 		baseline, origin := f.fromResult()
 		return Decision{baseline, origin, objection}
 
-	// 8. Without a result, it gets its own size, its imported size or its largest trial.
-	case present.Size != nil:
+	// 8. Without a result, it gets its own size, its imported size, its best completed size or its largest trial.
+	case present.Size != nil && !f.leavesInterimSize():
 		return Decision{present, rationale.Own, objection}
 	case f.Own != nil:
 		return Decision{Baseline{Size: f.Own, AwaitsSearch: true}, rationale.Own, objection}
 	case f.Imported != nil:
 		return Decision{Baseline{Size: f.Imported}, rationale.Imported, objection}
+	case f.BestCompleted != nil:
+		return Decision{Baseline{Size: f.BestCompleted, AwaitsSearch: true}, rationale.BestCompleted, objection}
 	case f.LargestTrial != nil:
 		return Decision{Baseline{Size: f.LargestTrial, AwaitsSearch: true}, rationale.LargestTrial, objection}
 	}
@@ -159,6 +167,9 @@ func (f Facts) present() Baseline {
 }
 
 func (f Facts) starts() bool { return f.present().Size == nil || f.HasOnlyDefault }
+
+// leavesInterimSize reports whether the doubt about a job without a search's result has ended.
+func (f Facts) leavesInterimSize() bool { return f.present().IsInterim && f.BestCompleted != nil }
 
 // isWaiting reports whether the job takes any result to which there is no objection.
 func (f Facts) isWaiting() bool {

@@ -18,7 +18,8 @@ func TestDecide(t *testing.T) {
 	study, cheapest := &Search{Result: size(4), IsStudy: true}, &Search{Result: size(4)}
 	doubted := &Search{Result: size(4), IsStudy: true, Objection: rationale.Doubtful}
 	late := &Search{Result: size(4), TargetSeconds: 100, Measured: []Measured{{size(4), 150, 1}, {size(8), 90, 2}, {size(16), 60, 3}}}
-	interim := Decision{Baseline{Size: size(2), AwaitsSearch: true, IsInterim: true}, rationale.FarSlower, rationale.Doubtful}
+	interim := Decision{Baseline{Size: size(2), AwaitsSearch: true, IsInterim: true}, rationale.Suggested, rationale.Doubtful}
+	withheld := Decision{Objection: rationale.Doubtful}
 	first, lost, news := Events{HasOnlyDefault: true}, Events{IsCondemned: true}, Events{HasNewTrial: true}
 	for name, c := range map[string]struct {
 		facts  Facts
@@ -37,10 +38,14 @@ func TestDecide(t *testing.T) {
 		"a first run":              {Facts{Requested: own, Own: own, Search: study, Events: first}, 4, rationale.Result},
 		"a first run in doubt":     {Facts{Requested: own, Own: own, Search: doubted, Events: first}, 16, rationale.Own},
 		"a doubt that is lifted":   {Facts{Present: Baseline{Size: own, AwaitsSearch: true}, Search: study}, 4, rationale.Result},
-		"an interim size":          {Facts{Search: doubted, Interim: interim}, 2, rationale.FarSlower},
-		"another interim size":     {Facts{Present: Baseline{Size: size(8), AwaitsSearch: true, IsInterim: true}, Search: doubted, Interim: interim}, 2, rationale.FarSlower},
+		"an interim size":          {Facts{Search: doubted, Interim: interim}, 2, rationale.Suggested},
+		"another interim size":     {Facts{Present: Baseline{Size: size(8), AwaitsSearch: true, IsInterim: true}, Search: doubted, Interim: interim}, 2, rationale.Suggested},
 		"an imported size":         {Facts{Search: doubted, Interim: interim, Imported: own}, 16, rationale.Imported},
 		"the end of an interim":    {Facts{Present: interim.Baseline, Search: study}, 4, rationale.Result},
+		"a step":                   {Facts{Search: doubted, Interim: withheld}, 0, rationale.Unknown},
+		"a step after nights":      {Facts{Present: interim.Baseline, Search: doubted, Interim: withheld}, 2, rationale.Kept},
+		"a table":                  {Facts{BestCompleted: size(4), LargestTrial: size(32)}, 4, rationale.BestCompleted},
+		"a confirmed table":        {Facts{Present: interim.Baseline, BestCompleted: size(4)}, 4, rationale.BestCompleted},
 		"only a doubtful size":     {Facts{Search: doubted}, 0, rationale.Own},
 		"a dearer result":          {Facts{Search: study, Possible: only(8, 16)}, 8, rationale.Nearest},
 		"less memory":              {Facts{Present: onResult, Search: cheapest, PossibleBefore: only(8, 16)}, 4, rationale.Result},

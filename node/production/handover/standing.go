@@ -22,8 +22,7 @@ type Standing struct {
 	Present, Own, Usual *karasuv1.Configuration
 	// Kept is the size that a doubt would leave the job on. It has none if the job has neither a baseline nor a search.
 	Kept Decision
-	// Completed and TargetSeconds are as for [Interim].
-	Completed     []Completed
+	// TargetSeconds is as for [Interim].
 	TargetSeconds float64
 
 	// Next is the decision for the job's next karasu run. It has no size unless the job's search has a result.
@@ -120,7 +119,7 @@ func (s Standing) keep(d Decision, inScript *karasuv1.Configuration) rationale.R
 // inDoubt reports whether the job's doubts decide a proposal, and returns the size that the job then keeps.
 func (s Standing) inDoubt(p rationale.Proposal, inScript *karasuv1.Configuration) (kept Decision, _ bool) {
 	other := cmp.Or(p.Stated, s.Usual)
-	move := rationale.Move{Own: cmp.Or(s.Present, inScript, s.Own, other), Named: p.Size, Goal: p.Goal}
+	move := rationale.Move{Own: cmp.Or(s.Present, inScript, s.Own, other), Named: p.Size}
 	if !rationale.InDoubt(s.Doubts, move) {
 		return kept, false
 	}
@@ -131,8 +130,9 @@ func (s Standing) inDoubt(p rationale.Proposal, inScript *karasuv1.Configuration
 	case lacksSize && other != nil:
 		kept = Decision{Baseline{Size: other}, rationale.Kept, kept.Objection}
 	case lacksSize && (kept.Size == nil || p.TargetSeconds > 0): // otherwise, it is the size that karasu run has chosen
-		move.Named = cmp.Or(s.Result, p.Size)
-		kept = Interim(s.Doubts, move, s.Completed, cmp.Or(p.TargetSeconds, s.TargetSeconds))
+		if interim := Interim(s.Doubts, cmp.Or(s.Result, p.Size), cmp.Or(p.TargetSeconds, s.TargetSeconds)); interim.Size != nil {
+			kept = interim
+		}
 	case kept.Origin.FollowsSearch(): // the doubts allow its search's result, but not the answer to this question
 		kept.Origin = rationale.Kept
 	}

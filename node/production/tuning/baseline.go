@@ -69,6 +69,8 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 		l.remark = d.Objection.Clause() + ", so it keeps its own size"
 	case d.Origin.IsInterim():
 		l.remark = d.Objection.Clause() + " and it has no size of its own, so it gets " + string(d.Origin) + "; --baseline sets another"
+	case d.Origin == rationale.BestCompleted:
+		l.remark = "the job has no size of its own, so it gets " + string(d.Origin) + "; --baseline sets another"
 	case d.Origin == rationale.LargestTrial:
 		l.remark = "no search has sized the job as it is now, so it gets its largest tried size; --baseline sets another"
 	}
@@ -76,19 +78,13 @@ func (l *ledger) chooseBaseline(ctx context.Context, r *karasuv1.BeginRunRequest
 	return nil
 }
 
-// decideBaseline completes the facts with the job's imported and interim sizes, if it needs one. They take time to find.
-func (l *ledger) decideBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, f *handover.Facts) (_ handover.Decision, err error) {
+// decideBaseline completes the facts with the sizes for a job without one of its own, if it needs them. They take time to find.
+func (l *ledger) decideBaseline(ctx context.Context, r *karasuv1.BeginRunRequest, f *handover.Facts) (handover.Decision, error) {
 	d := handover.Decide(*f)
-	if d.Settled() != nil {
+	if isLastResort := d.Origin == rationale.LargestTrial && d.AwaitsSearch; d.Settled() != nil && !isLastResort {
 		return d, nil
 	}
-	if f.Interim, err = l.interimSize(ctx, r, *f); err != nil {
-		return d, err
-	}
-	// The last row of a doubted benchmark may be the false one, and the runs on an interim size are not imported.
-	if _, isHistory := jobs.SizeInProduction(l.comparableRuns()); !f.Present.IsInterim && (isHistory || f.Interim.Size == nil) {
-		f.Imported, err = l.importedSize(ctx, r)
-	}
+	err := l.addFirstSizes(ctx, r, f)
 	return handover.Decide(*f), err
 }
 

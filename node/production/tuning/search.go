@@ -59,10 +59,11 @@ func (l *ledger) addSearch(ctx context.Context, r *karasuv1.BeginRunRequest, f *
 	compared := cmp.Or(f.Requested, f.Present.Settled(), f.Own)
 	// A baseline on another machine type than the result is no fallback, but a job in doubt has nothing else.
 	named, isStudy := l.terms.GetBaseline(), searched.GetMinEfficiency() > 0
-	inDoubt := rationale.InDoubt(doubts, rationale.Move{Own: cmp.Or(compared, named), Named: result, Goal: rationale.GoalOfSearch(searched)})
+	inDoubt := rationale.InDoubt(doubts, rationale.Move{Own: cmp.Or(compared, named), Named: result})
 	if inDoubt && compared == nil && named != nil && canApply(r, named) {
 		f.Own = named
 	}
+	inDoubt = inDoubt || f.Requested == nil && l.staysForNow(doubts, result, searched, l.targetOf(r, searched))
 	f.Search = &handover.Search{
 		Result: result, IsStudy: isStudy,
 		Objection: handover.ObjectionTo(state, l.production(), inDoubt, int(compared.GetScaleOut())),

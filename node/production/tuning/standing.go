@@ -50,7 +50,7 @@ func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, 
 	out.Production, out.Present, out.Own, out.Usual = l.production(), f.Present.Settled(), f.Own, l.usualSize()
 	out.Kept = l.afterTuning(next)
 	if rationale.MayDecide(in.Doubts) && next.Settled() == nil {
-		out.Completed, out.TargetSeconds = l.completed(), l.targetOf(l.expectedRequest(), searched.GetSettings())
+		out.TargetSeconds = l.targetOf(l.expectedRequest(), searched.GetSettings())
 	}
 	if searched == nil {
 		return out, nil

@@ -1,5 +1,5 @@
 // Package doubt decides whether the runs of a workload can be trusted to show how its program scales.
-// It is the one check before publication, whatever the source of the runs, and does no input or output.
+// [Judge] is the one check before publication and advice, whatever the source of the runs. It does no input or output.
 //
 // A doubt is no proof: some programs really do not scale. The user therefore has the last word.
 //
@@ -60,13 +60,13 @@ const (
 // SuspectsEarlyCrash reports whether a kind of doubt can come from sizes on which the job has ended early.
 func (k Kind) SuspectsEarlyCrash() bool { return k.IsAboutShape() || k == SlowTrial }
 
-// IsAboutShape reports whether a kind of doubt comes from comparing the runtimes of sizes. For the lowest cost, [Work] replaces it.
+// IsAboutShape reports whether a kind of doubt comes from comparing the runtimes of sizes.
 func (k Kind) IsAboutShape() bool {
-	return k == Flat || k == Rising || k == Superlinear || k == Jump || k.ConcernsOnlyCost()
+	return k == Flat || k == Rising || k == Superlinear || k == Jump || k.isAboutWork()
 }
 
-// ConcernsOnlyCost reports whether a kind of doubt only states the result of [OfWork], which no other goal follows.
-func (k Kind) ConcernsOnlyCost() bool { return k == TooFast || k == EqualRuntimes }
+// isAboutWork reports whether a kind of doubt only states the result of [OfWork].
+func (k Kind) isAboutWork() bool { return k == TooFast || k == EqualRuntimes }
 
 // IsAboutFailures reports whether a kind of doubt comes from runs that did not complete.
 func (k Kind) IsAboutFailures() bool { return k == OneSize || k == Unfinished }
@@ -112,6 +112,8 @@ type Doubt struct {
 	Provisional bool
 	// ScalesUpToFastSize is true for a rising curve whose smaller sizes confirm the runtime of its fast one.
 	ScalesUpToFastSize bool
+	// Effect is set by [Judge].
+	Effect Effect
 }
 
 // Key is the same for as long as an approval should last: further runs change the figures of a curve, but not its doubt.

@@ -1,6 +1,7 @@
 package doubt
 
 import (
+	"math"
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
@@ -16,6 +17,8 @@ type Evidence struct {
 	// of the job's model, which also has the sizes that a summary leaves out. Both are nil for a single size.
 	Summarised, Fitted []model.Point
 	Style              model.Style
+	// IsHistory is true if imported runs show the job at work in production, and not a benchmark.
+	IsHistory bool
 	// NodeOf returns the resources of a machine type, which are zero if it is unknown.
 	NodeOf func(machineType string) model.Resources
 	// IsOversized reports whether the log of the largest size shows idle task slots. Few curves need that log to be read.
@@ -31,31 +34,76 @@ type SlowRun struct {
 
 // Verdict is the judgement of a workload's runs.
 type Verdict struct {
-	// Doubts hold the workload from publication.
+	// Doubts hold the workload from publication. Each says which sizes it withholds, and whether it ends a study.
 	Doubts []Doubt
-	Sizes  SizeFacts
-}
-
-// SizeFacts say from which sizes, and to which, a job may move despite its doubts.
-type SizeFacts struct {
-	// Tried have a run. Each is spelled as [model.Configuration.String] does.
-	Tried []string
-	// Work is nil if the runtimes cannot show whether the job has done its work.
-	Work *Work
+	// Facts are the basis of those effects.
+	Facts Facts
 }
 
 // Judge is the one function that judges a workload's runs. It knows nothing of their owner's decisions.
-func Judge(e Evidence) (v Verdict) {
+func Judge(e Evidence) Verdict {
 	main := history.OneCurve(e.Counted)
 	listedModel := func(machineType string) string { return e.NodeOf(machineType).GPUModel }
-	v.Doubts = slices.Concat(WithMixedGPUs(OfSources(e.Counted), e.Counted), OfInputs(main), OfAllocations(e.Counted, listedModel), OfRepeats(main))
+	doubts := slices.Concat(WithMixedGPUs(OfSources(e.Counted), e.Counted), OfInputs(main), OfAllocations(e.Counted, listedModel), OfRepeats(main))
 	if HasSeveralSizes(main) {
 		work, ofWork := OfWork(e.Fitted, main, e.Style)
 		nodeOf := func(size model.Configuration) model.Resources { return e.NodeOf(size.MachineType) }
-		v.Doubts = Explain(append(v.Doubts, e.ofShape(main, ofWork)...), work, FixedBusyCores(main, nodeOf))
-		v.Sizes = SizeFacts{Tried: spelledSizes(main), Work: work}
+		doubts = Explain(append(doubts, e.ofShape(main, ofWork)...), work, FixedBusyCores(main, nodeOf))
 	}
-	return e.withSlowTrials(v)
+	doubts, contradicting := e.withSlowTrials(doubts)
+	facts := e.facts(main, contradicting)
+	for i, d := range doubts {
+		doubts[i].Effect = facts.EffectOf(d)
+	}
+	return Verdict{Doubts: doubts, Facts: facts}
+}
+
+// facts also compares the curve with a trial that contradicts it, which may be nil. That may be the only one that did the work.
+func (e Evidence) facts(main []model.Run, contradicting *model.Run) (f Facts) {
+	all := slices.Clip(e.Counted)
+	for _, slow := range e.Slow {
+		all = append(all, slow.Run)
+	}
+	f.Tried, f.FirstTrial = sizesOf(main), heavyTrial(all, e.NodeOf)
+	for i := range all {
+		if all[i].Trial {
+			f.Trials++
+		}
+	}
+	points := e.Fitted
+	if contradicting != nil { // a curve has only relative runtimes, so the trial cannot join it
+		points = e.measuredPoints(append(slices.Clip(main), *contradicting))
+	}
+	f.MayDependOnSize = MayDependOnSize(main) || slices.ContainsFunc(points, isAccelerated)
+	f.MayAllHaveCrashed = (AreTooShort(main) || Spread(points) <= EqualRatio) && !e.IsHistory
+	if AreTooShort(all) {
+		return f
+	}
+	// Several machine types have no neighbouring sizes, so their cores decide. Those of machines with GPUs say little, unless a trial
+	// is implausible anyway. Advice from Spark's logs rests on their tasks, and stays cautious about any size that is too fast.
+	hasSeveralTypes := slices.ContainsFunc(points, func(p model.Point) bool { return p.Configuration.MachineType != points[0].Configuration.MachineType })
+	comparesTypes := hasSeveralTypes && (!f.MayDependOnSize || contradicting != nil)
+	hasSparkLogs := slices.ContainsFunc(main, func(r model.Run) bool { return r.Workload.Framework == "spark" && r.Origin != "" && !r.Trial })
+	f.Step = findStep(points, main, e.Style, !comparesTypes && !hasSparkLogs)
+	return f
+}
+
+// measuredPoints returns the typical runtime of each size that has one.
+func (e Evidence) measuredPoints(runs []model.Run) (points []model.Point) {
+	for _, size := range sizesOf(runs) {
+		seconds := map[model.Outcome][]float64{}
+		for i := range runs {
+			if r := &runs[i]; r.Configuration == size {
+				seconds[r.Outcome] = append(seconds[r.Outcome], r.RuntimeSeconds)
+			}
+		}
+		completed, stopped := seconds[model.OK], seconds[model.Timeout]
+		if p := (model.Point{Configuration: size, Resources: e.NodeOf(size.MachineType), OK: len(completed), Timeout: len(stopped)}); p.Observed() {
+			p.LogRuntime = math.Log(model.TypicalRuntime(completed, stopped))
+			points = append(points, p)
+		}
+	}
+	return points
 }
 
 // HasSeveralSizes reports whether some runs make a curve.
@@ -99,34 +147,32 @@ func (e Evidence) ofShape(main []model.Run, ofWork []Doubt) (doubts []Doubt) {
 	return doubts
 }
 
-// withSlowTrials corrects a verdict for the first trial that was set aside and may have done more work than the others.
-func (e Evidence) withSlowTrials(v Verdict) Verdict {
+// withSlowTrials corrects some doubts for the first trial that was set aside and may have done more work than the others.
+// It also returns that trial if nothing has explained it.
+func (e Evidence) withSlowTrials(doubts []Doubt) (_ []Doubt, contradicting *model.Run) {
 	for _, slow := range e.Slow {
 		if first := OfFirstTrial(&slow.Run, e.Counted); first != nil { // it explains any shape of the curve
-			v.Doubts = slices.Concat(first, slices.DeleteFunc(v.Doubts, func(d Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == SameCores }))
-			return v
+			return slices.Concat(first, slices.DeleteFunc(doubts, func(d Doubt) bool { return d.Kind.IsAboutShape() || d.Kind == SameCores })), nil
 		}
-		if contradicts := OfSlowTrial(&slow.Run, e.Counted); contradicts != nil && !slow.HasRepeat {
-			v.Sizes.Work = nil // it has not seen that trial
-			if !slices.ContainsFunc(v.Doubts, func(d Doubt) bool { return !d.Kind.ConcernsOnlyCost() }) {
-				v.Doubts = contradicts
+		if ofTrial := OfSlowTrial(&slow.Run, e.Counted); ofTrial != nil && !slow.HasRepeat {
+			if !slices.ContainsFunc(doubts, func(d Doubt) bool { return !d.Kind.isAboutWork() }) {
+				doubts = ofTrial
 			}
-			return v
+			return doubts, &slow.Run
 		}
 	}
-	return v
+	return doubts, nil
 }
 
 func hasKind(doubts []Doubt, kind Kind) bool {
 	return slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Kind == kind })
 }
 
-func spelledSizes(runs []model.Run) (spelled []string) {
-	seen := map[model.Configuration]bool{}
+func sizesOf(runs []model.Run) (sizes []model.Configuration) {
 	for i := range runs {
-		if size := runs[i].Configuration; !seen[size] {
-			seen[size], spelled = true, append(spelled, size.String())
+		if !slices.Contains(sizes, runs[i].Configuration) {
+			sizes = append(sizes, runs[i].Configuration)
 		}
 	}
-	return spelled
+	return sizes
 }

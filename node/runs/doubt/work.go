@@ -9,8 +9,8 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// A job that seeks the lowest cost needs no plausible curve, but only a size on which it does its work. Two questions
-// decide that: whether all sizes are equally fast, as they are if the job crashes on each, and whether one is far too fast.
+// Two questions show whether a job has done its work: whether all sizes are equally fast, as they are if it crashes on
+// each, and whether one is far too fast.
 
 const (
 	// EqualRatio is the largest ratio of two runtimes that count as equal. Noise of 5% spreads a few early crashes less.
@@ -27,14 +27,13 @@ type Work struct {
 	HasEqualRuntimes bool
 	// Suspects are the sizes that are too fast, each spelled as [model.Configuration.String] does.
 	Suspects []string
-	// MayBeCommunication is true if only a wide gap between two sizes makes them suspect: see [slowsGradually].
-	MayBeCommunication bool
 }
+
+func isAccelerated(p model.Point) bool { return p.Resources.Accelerated }
 
 // OfWork judges the points of some runs. It also returns the doubts that state its result, for a job whose curve has none.
 // The result is nil if a run's work may have depended on its size.
 func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work, doubts []Doubt) {
-	isAccelerated := func(p model.Point) bool { return p.Resources.Accelerated }
 	if MayDependOnSize(runs) || slices.ContainsFunc(points, isAccelerated) {
 		return nil, nil
 	}
@@ -52,25 +51,32 @@ func OfWork(points []model.Point, runs []model.Run, style model.Style) (_ *Work,
 			doubts = []Doubt{{Kind: EqualRuntimes, Finding: "all sizes are about equally fast: " + curve{small, large}.compare(0, 1)}}
 		}
 	}
-	timed, seen := model.Runtimes(points), observe(runs)
+	for _, found := range tooFastSizes(points, runs, style) {
+		if len(work.Suspects) == 0 {
+			doubts = []Doubt{{Kind: TooFast, Finding: "a size is far faster than its cores explain: " + curve{found.slow, found.fast}.compare(0, 1)}}
+		}
+		work.Suspects = append(work.Suspects, found.fast.Configuration.String())
+	}
+	return work, doubts
+}
+
+// tooFast is a completed size that is too fast, with a size that shows it.
+type tooFast struct{ fast, slow model.Point }
+
+func tooFastSizes(points []model.Point, runs []model.Run, style model.Style) (found []tooFast) {
+	completed, timed, seen := completedOf(points), model.Runtimes(points), observe(runs)
 	// A search may have only one size that did the work. Among the dozens of a table, a few are slow for reasons of their own.
 	const sizesPerWitness = 6
 	needed := max(len(timed)/sizesPerWitness, 1)
 	for _, fast := range completed {
 		slow := slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
-			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen) || slowsGradually(fast, p, timed, maxUnexplained)
+			return !isTooFast(fast, p, style) || wasSlowByChance(p, fast, completed, seen) || slowsGradually(fast, p, timed)
 		})
-		if len(slow) < needed {
-			continue
+		if len(slow) >= needed {
+			found = append(found, tooFast{fast, slow[0]})
 		}
-		hasStep := slices.ContainsFunc(slow, func(p model.Point) bool { return !slowsGradually(fast, p, timed, math.Inf(1)) })
-		work.MayBeCommunication = !hasStep && (work.MayBeCommunication || len(work.Suspects) == 0)
-		if len(work.Suspects) == 0 {
-			doubts = []Doubt{{Kind: TooFast, Finding: "a size is far faster than its cores explain: " + curve{slow[0], fast}.compare(0, 1)}}
-		}
-		work.Suspects = append(work.Suspects, fast.Configuration.String())
 	}
-	return work, doubts
+	return found
 }
 
 // Spread returns how many times as long as the fastest completed size the slowest takes. It is 1 if none has completed.
@@ -113,8 +119,8 @@ func wasSlowByChance(slow, fast model.Point, completed []model.Point, seen obser
 
 // slowsGradually reports whether the sizes from a fast one up to a slow one get slower only as communication can make them:
 // from each to the next, by no more than the ratio of their nodes. An early crash leaves a step instead. Such a job is truly
-// faster on fewer nodes, and may need them to meet its deadline. A wide gap could hide a step, which maxStep limits.
-func slowsGradually(fast, slow model.Point, timed []model.Point, maxStep float64) bool {
+// faster on fewer nodes, and may need them to meet its deadline. A wide gap could hide a step.
+func slowsGradually(fast, slow model.Point, timed []model.Point) bool {
 	from, to := fast.Configuration, slow.Configuration
 	between := curve(slices.DeleteFunc(slices.Clone(timed), func(p model.Point) bool {
 		return p.Configuration.MachineType != from.MachineType || p.Configuration.ScaleOut < from.ScaleOut || p.Configuration.ScaleOut > to.ScaleOut
@@ -124,7 +130,7 @@ func slowsGradually(fast, slow model.Point, timed []model.Point, maxStep float64
 	}
 	slices.SortFunc(between, func(a, b model.Point) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
 	for i := 1; i < len(between); i++ {
-		if between.speedUp(i, i-1) > min(max(between.growth(i-1, i), aboutAsFast), maxStep) {
+		if between.speedUp(i, i-1) > min(max(between.growth(i-1, i), aboutAsFast), maxUnexplained) {
 			return false
 		}
 	}

@@ -4,50 +4,43 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// InDoubt reports whether a job's doubts withhold a move. It alone decides that, for every answer and for tuning.
-func InDoubt(doubts []*karasuv1.Doubt, m Move) bool {
-	return slices.ContainsFunc(doubts, m.isWithheldBy)
+// Move is a change of size that an answer would advise.
+type Move struct {
+	// Own is the job's size in production, or nil if it has none.
+	Own *karasuv1.Configuration
+	// Named is the size that the answer would name, or nil if that is not known yet.
+	Named *karasuv1.Configuration
 }
+
+// WithheldBy returns what stands against a move among a job's doubts. Package doubt has decided what each withholds.
+func (m Move) WithheldBy(doubts []*karasuv1.Doubt) (against []*karasuv1.Withholding) {
+	for _, d := range doubts {
+		w := d.GetWithholding()
+		isExempt := d.GetConfirmed() || isAmong(m.Own, w.GetClearingSizes()) || isAmong(m.Named, w.GetStep().GetTrustedSizes())
+		if w != nil && !isExempt {
+			against = append(against, w)
+		}
+	}
+	return against
+}
+
+// InDoubt reports whether a job's doubts withhold a move, in any answer or in tuning.
+func InDoubt(doubts []*karasuv1.Doubt, m Move) bool { return len(m.WithheldBy(doubts)) > 0 }
 
 // MayDecide reports whether some doubts could put any move in doubt.
-func MayDecide(doubts []*karasuv1.Doubt) bool {
-	return InDoubt(doubts, Move{Goal: Study}) || InDoubt(doubts, Move{Goal: LowestCost})
-}
+func MayDecide(doubts []*karasuv1.Doubt) bool { return InDoubt(doubts, Move{}) }
 
-func (m Move) isWithheldBy(d *karasuv1.Doubt) bool {
-	kind, work := doubt.Kind(d.GetKind()), d.GetWork()
-	ownHasRun := isAmong(m.Own, d.GetTriedSizes())
-	switch {
-	case d.GetConcernsOnlyPeers(), d.GetConfirmed():
-		return false
-
-	// The lowest cost needs no plausible curve, but only a size on which the job does its work.
-	case m.Goal == LowestCost && work != nil:
-		if ownIsAsFast := isAmong(m.Own, work.GetSuspectSizes()); ownIsAsFast && work.GetMayBeCommunication() {
-			return false
+// StepAgainst returns the step because of which a job may have crashed on a size, or nil. A size that is nil stands for any.
+func StepAgainst(doubts []*karasuv1.Doubt, size *karasuv1.Configuration) *karasuv1.RuntimeStep {
+	for _, w := range (Move{Named: size}).WithheldBy(doubts) {
+		if w.GetStep() != nil {
+			return w.GetStep()
 		}
-		mayAllHaveCrashed := work.GetEqualRuntimes() && !ownHasRun
-		isForecast := !isAmong(m.Named, d.GetTriedSizes()) // it is based on all runs, including the suspect ones
-		return mayAllHaveCrashed || isAmong(m.Named, work.GetSuspectSizes()) || isForecast && len(work.GetSuspectSizes()) > 0
-	case kind.ConcernsOnlyCost(), d.GetScalesUpToFastSize():
-		return false
-
-	// A study asks for the very shape that is doubted.
-	case m.Goal == Study:
-		return true
-
-	// Failures say nothing against a size that has completed, and a job must not be kept on one that has failed.
-	case kind.IsAboutFailures():
-		return !ownHasRun
-
-	// If the job's own size is as fast as all others, the job merely does not scale.
-	default:
-		return !work.GetEqualRuntimes() || !ownHasRun
 	}
+	return nil
 }
 
 // isAmong reports whether a size, which may be nil, is in a list of a doubt.

@@ -9,19 +9,19 @@ type Origin string
 
 // The origins.
 const (
-	Unknown      Origin = ""
-	Stated       Origin = "the size that its command states"
-	Own          Origin = "its own size"
-	Kept         Origin = "the size that it has in production"
-	Result       Origin = "the result of the job's search"
-	Nearest      Origin = "the nearest size to its search's result that suits its request"
-	Enlarged     Origin = "a larger size from the job's search, whose result would be late"
-	LargestTrial Origin = "the size of its largest completed trial"
-	Imported     Origin = "the size of its imported runs"
-	// A job in doubt that has no size of its own gets one of these three.
+	Unknown       Origin = ""
+	Stated        Origin = "the size that its command states"
+	Own           Origin = "its own size"
+	Kept          Origin = "the size that it has in production"
+	Result        Origin = "the result of the job's search"
+	Nearest       Origin = "the nearest size to its search's result that suits its request"
+	Enlarged      Origin = "a larger size from the job's search, whose result would be late"
+	LargestTrial  Origin = "the size of its largest completed trial"
+	Imported      Origin = "the size of its imported runs"
+	BestCompleted Origin = "the best size on which it has completed"
+	// A job in doubt that has no size of its own gets one of these two, or none.
 	Suggested        Origin = "the size that its runs suggest"
-	FarSlower        Origin = "its slowest size, since it may have ended early on the faster ones"
-	LargestCompleted Origin = "the largest size on which it has completed, since a smaller one has missed its target"
+	LargestCompleted Origin = "the largest size on which it has completed, since its first trial has missed its target"
 	// AsWritten is no decision, but the answer for a Slurm job that is only measured.
 	AsWritten Origin = "the request in its script"
 )
@@ -73,4 +73,4 @@ func ReplacesAnswer(p *karasuv1.ProductionSize) bool {
 func (o Origin) FollowsSearch() bool { return o == Result || o == Nearest || o == Enlarged }
 
 // IsInterim reports whether Karasu has chosen the size for a job in doubt.
-func (o Origin) IsInterim() bool { return o == Suggested || o == FarSlower || o == LargestCompleted }
+func (o Origin) IsInterim() bool { return o == Suggested || o == LargestCompleted }

@@ -15,7 +15,6 @@ type Proposal struct {
 	// Size is the first of the ranking, or nil if that is empty. Others are the rest.
 	Size   *karasuv1.Configuration
 	Others []*karasuv1.Configuration
-	Goal   Goal
 	// Stated is the size that the user names as the present one, or nil.
 	Stated *karasuv1.Configuration
 	// TargetSeconds is 0 if there is none.

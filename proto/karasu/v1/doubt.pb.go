@@ -52,15 +52,12 @@ type Doubt struct {
 	Remedy string `protobuf:"bytes,182,opt,name=remedy,proto3" json:"remedy,omitempty"`
 	// The job's owner has confirmed the runs, so the doubt only keeps them from being published.
 	Confirmed bool `protobuf:"varint,210,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
-	// The sizes that have a run, each spelled as in 8xm5.xlarge. Empty unless they matter to this doubt.
-	TriedSizes []string `protobuf:"bytes,212,rep,name=tried_sizes,json=triedSizes,proto3" json:"tried_sizes,omitempty"`
-	// Set if the doubt is about the curve's shape, and the job's work cannot depend on its size. For the lowest cost,
-	// it then decides in the doubt's place.
-	Work *WorkEvidence `protobuf:"bytes,213,opt,name=work,proto3" json:"work,omitempty"`
-	// The job scales plausibly up to the size that is far faster than a larger one, so that size has done its work.
-	ScalesUpToFastSize bool `protobuf:"varint,214,opt,name=scales_up_to_fast_size,json=scalesUpToFastSize,proto3" json:"scales_up_to_fast_size,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Absent unless the doubt withholds sizes from the job's own answers.
+	Withholding *Withholding `protobuf:"bytes,215,opt,name=withholding,proto3" json:"withholding,omitempty"`
+	// Further trials of a study would not show how the program scales either.
+	EndsStudy     bool `protobuf:"varint,216,opt,name=ends_study,json=endsStudy,proto3" json:"ends_study,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Doubt) Reset() {
@@ -184,54 +181,47 @@ func (x *Doubt) GetConfirmed() bool {
 	return false
 }
 
-func (x *Doubt) GetTriedSizes() []string {
+func (x *Doubt) GetWithholding() *Withholding {
 	if x != nil {
-		return x.TriedSizes
+		return x.Withholding
 	}
 	return nil
 }
 
-func (x *Doubt) GetWork() *WorkEvidence {
+func (x *Doubt) GetEndsStudy() bool {
 	if x != nil {
-		return x.Work
-	}
-	return nil
-}
-
-func (x *Doubt) GetScalesUpToFastSize() bool {
-	if x != nil {
-		return x.ScalesUpToFastSize
+		return x.EndsStudy
 	}
 	return false
 }
 
-// WorkEvidence is what a job's runtimes say about whether it has done its work.
-type WorkEvidence struct {
+// Withholding keeps a job on its own size until its runs are confirmed. Each size is spelled as in 8xm5.xlarge.
+type Withholding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// All completed sizes are about equally fast, so only a job whose own size has run may move.
-	EqualRuntimes bool `protobuf:"varint,1,opt,name=equal_runtimes,json=equalRuntimes,proto3" json:"equal_runtimes,omitempty"`
-	// The sizes that are far faster than their cores explain, each spelled as in 8xm5.xlarge.
-	SuspectSizes []string `protobuf:"bytes,2,rep,name=suspect_sizes,json=suspectSizes,proto3" json:"suspect_sizes,omitempty"`
-	// Communication could explain the slow sizes. If the job's own size is a suspect, it then clears all of them.
-	MayBeCommunication bool `protobuf:"varint,3,opt,name=may_be_communication,json=mayBeCommunication,proto3" json:"may_be_communication,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Nothing is withheld from a job whose own size is one of these.
+	ClearingSizes []string `protobuf:"bytes,1,rep,name=clearing_sizes,json=clearingSizes,proto3" json:"clearing_sizes,omitempty"`
+	// Set if the job may have crashed early on some sizes. A job without a size of its own then gets none of them.
+	Step *RuntimeStep `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// Set if the first trial did more work than the later ones.
+	FirstTrial    *HeavyTrial `protobuf:"bytes,3,opt,name=first_trial,json=firstTrial,proto3" json:"first_trial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WorkEvidence) Reset() {
-	*x = WorkEvidence{}
+func (x *Withholding) Reset() {
+	*x = Withholding{}
 	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WorkEvidence) String() string {
+func (x *Withholding) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WorkEvidence) ProtoMessage() {}
+func (*Withholding) ProtoMessage() {}
 
-func (x *WorkEvidence) ProtoReflect() protoreflect.Message {
+func (x *Withholding) ProtoReflect() protoreflect.Message {
 	mi := &file_karasu_v1_doubt_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -243,30 +233,154 @@ func (x *WorkEvidence) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WorkEvidence.ProtoReflect.Descriptor instead.
-func (*WorkEvidence) Descriptor() ([]byte, []int) {
+// Deprecated: Use Withholding.ProtoReflect.Descriptor instead.
+func (*Withholding) Descriptor() ([]byte, []int) {
 	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *WorkEvidence) GetEqualRuntimes() bool {
+func (x *Withholding) GetClearingSizes() []string {
 	if x != nil {
-		return x.EqualRuntimes
-	}
-	return false
-}
-
-func (x *WorkEvidence) GetSuspectSizes() []string {
-	if x != nil {
-		return x.SuspectSizes
+		return x.ClearingSizes
 	}
 	return nil
 }
 
-func (x *WorkEvidence) GetMayBeCommunication() bool {
+func (x *Withholding) GetStep() *RuntimeStep {
 	if x != nil {
-		return x.MayBeCommunication
+		return x.Step
 	}
-	return false
+	return nil
+}
+
+func (x *Withholding) GetFirstTrial() *HeavyTrial {
+	if x != nil {
+		return x.FirstTrial
+	}
+	return nil
+}
+
+// RuntimeStep is a gap between the runtimes of two sizes that their cores do not explain.
+type RuntimeStep struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	FastSize string                 `protobuf:"bytes,1,opt,name=fast_size,json=fastSize,proto3" json:"fast_size,omitempty"`
+	SlowSize string                 `protobuf:"bytes,2,opt,name=slow_size,json=slowSize,proto3" json:"slow_size,omitempty"`
+	// The completed sizes that are not on the fast side, slowest first. They are not withheld.
+	TrustedSizes  []string `protobuf:"bytes,3,rep,name=trusted_sizes,json=trustedSizes,proto3" json:"trusted_sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RuntimeStep) Reset() {
+	*x = RuntimeStep{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RuntimeStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RuntimeStep) ProtoMessage() {}
+
+func (x *RuntimeStep) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RuntimeStep.ProtoReflect.Descriptor instead.
+func (*RuntimeStep) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RuntimeStep) GetFastSize() string {
+	if x != nil {
+		return x.FastSize
+	}
+	return ""
+}
+
+func (x *RuntimeStep) GetSlowSize() string {
+	if x != nil {
+		return x.SlowSize
+	}
+	return ""
+}
+
+func (x *RuntimeStep) GetTrustedSizes() []string {
+	if x != nil {
+		return x.TrustedSizes
+	}
+	return nil
+}
+
+// HeavyTrial is a first trial that did more work than the later ones. Production may have to do that work too.
+type HeavyTrial struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Size           string                 `protobuf:"bytes,1,opt,name=size,proto3" json:"size,omitempty"`
+	RuntimeSeconds float64                `protobuf:"fixed64,2,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
+	// The largest size on which the job has completed.
+	LargestSize   string `protobuf:"bytes,3,opt,name=largest_size,json=largestSize,proto3" json:"largest_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeavyTrial) Reset() {
+	*x = HeavyTrial{}
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeavyTrial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeavyTrial) ProtoMessage() {}
+
+func (x *HeavyTrial) ProtoReflect() protoreflect.Message {
+	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeavyTrial.ProtoReflect.Descriptor instead.
+func (*HeavyTrial) Descriptor() ([]byte, []int) {
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *HeavyTrial) GetSize() string {
+	if x != nil {
+		return x.Size
+	}
+	return ""
+}
+
+func (x *HeavyTrial) GetRuntimeSeconds() float64 {
+	if x != nil {
+		return x.RuntimeSeconds
+	}
+	return 0
+}
+
+func (x *HeavyTrial) GetLargestSize() string {
+	if x != nil {
+		return x.LargestSize
+	}
+	return ""
 }
 
 // RunDoubt is a reason that the source of a run gives to doubt it. It is never published.
@@ -286,7 +400,7 @@ type RunDoubt struct {
 
 func (x *RunDoubt) Reset() {
 	*x = RunDoubt{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +412,7 @@ func (x *RunDoubt) String() string {
 func (*RunDoubt) ProtoMessage() {}
 
 func (x *RunDoubt) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[2]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +425,7 @@ func (x *RunDoubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunDoubt.ProtoReflect.Descriptor instead.
 func (*RunDoubt) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{2}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RunDoubt) GetReason() string {
@@ -367,7 +481,7 @@ type ConfirmRunsRequest struct {
 
 func (x *ConfirmRunsRequest) Reset() {
 	*x = ConfirmRunsRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -379,7 +493,7 @@ func (x *ConfirmRunsRequest) String() string {
 func (*ConfirmRunsRequest) ProtoMessage() {}
 
 func (x *ConfirmRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[3]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -392,7 +506,7 @@ func (x *ConfirmRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRunsRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRunsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{3}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConfirmRunsRequest) GetJob() string {
@@ -419,7 +533,7 @@ type ConfirmRunsResponse struct {
 
 func (x *ConfirmRunsResponse) Reset() {
 	*x = ConfirmRunsResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +545,7 @@ func (x *ConfirmRunsResponse) String() string {
 func (*ConfirmRunsResponse) ProtoMessage() {}
 
 func (x *ConfirmRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[4]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +558,7 @@ func (x *ConfirmRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRunsResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmRunsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{4}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConfirmRunsResponse) GetDoubts() []*Doubt {
@@ -464,7 +578,7 @@ type ListDoubtsRequest struct {
 
 func (x *ListDoubtsRequest) Reset() {
 	*x = ListDoubtsRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -476,7 +590,7 @@ func (x *ListDoubtsRequest) String() string {
 func (*ListDoubtsRequest) ProtoMessage() {}
 
 func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[5]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -489,7 +603,7 @@ func (x *ListDoubtsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsRequest.ProtoReflect.Descriptor instead.
 func (*ListDoubtsRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{5}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListDoubtsRequest) GetJobs() []string {
@@ -508,7 +622,7 @@ type ListDoubtsResponse struct {
 
 func (x *ListDoubtsResponse) Reset() {
 	*x = ListDoubtsResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +634,7 @@ func (x *ListDoubtsResponse) String() string {
 func (*ListDoubtsResponse) ProtoMessage() {}
 
 func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[6]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +647,7 @@ func (x *ListDoubtsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDoubtsResponse.ProtoReflect.Descriptor instead.
 func (*ListDoubtsResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{6}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListDoubtsResponse) GetDoubts() []*Doubt {
@@ -552,7 +666,7 @@ type PublishJobRequest struct {
 
 func (x *PublishJobRequest) Reset() {
 	*x = PublishJobRequest{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +678,7 @@ func (x *PublishJobRequest) String() string {
 func (*PublishJobRequest) ProtoMessage() {}
 
 func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[7]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +691,7 @@ func (x *PublishJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobRequest.ProtoReflect.Descriptor instead.
 func (*PublishJobRequest) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{7}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PublishJobRequest) GetJob() string {
@@ -600,7 +714,7 @@ type PublishJobResponse struct {
 
 func (x *PublishJobResponse) Reset() {
 	*x = PublishJobResponse{}
-	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +726,7 @@ func (x *PublishJobResponse) String() string {
 func (*PublishJobResponse) ProtoMessage() {}
 
 func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_doubt_proto_msgTypes[8]
+	mi := &file_karasu_v1_doubt_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +739,7 @@ func (x *PublishJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishJobResponse.ProtoReflect.Descriptor instead.
 func (*PublishJobResponse) Descriptor() ([]byte, []int) {
-	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{8}
+	return file_karasu_v1_doubt_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PublishJobResponse) GetState() string {
@@ -653,7 +767,7 @@ var File_karasu_v1_doubt_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\n" +
-	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xa4\x04\n" +
+	"\x15karasu/v1/doubt.proto\x12\tkarasu.v1\"\xa5\x04\n" +
 	"\x05Doubt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -669,15 +783,24 @@ const file_karasu_v1_doubt_proto_rawDesc = "" +
 	"\x06reason\x18\xb4\x01 \x01(\tR\x06reason\x12$\n" +
 	"\rassumes_cores\x18\xb5\x01 \x01(\bR\fassumesCores\x12\x17\n" +
 	"\x06remedy\x18\xb6\x01 \x01(\tR\x06remedy\x12\x1d\n" +
-	"\tconfirmed\x18\xd2\x01 \x01(\bR\tconfirmed\x12 \n" +
-	"\vtried_sizes\x18\xd4\x01 \x03(\tR\n" +
-	"triedSizes\x12,\n" +
-	"\x04work\x18\xd5\x01 \x01(\v2\x17.karasu.v1.WorkEvidenceR\x04work\x123\n" +
-	"\x16scales_up_to_fast_size\x18\xd6\x01 \x01(\bR\x12scalesUpToFastSizeJ\x06\b\xd3\x01\x10\xd4\x01R\fexempt_sizes\"\x8c\x01\n" +
-	"\fWorkEvidence\x12%\n" +
-	"\x0eequal_runtimes\x18\x01 \x01(\bR\requalRuntimes\x12#\n" +
-	"\rsuspect_sizes\x18\x02 \x03(\tR\fsuspectSizes\x120\n" +
-	"\x14may_be_communication\x18\x03 \x01(\bR\x12mayBeCommunication\"\x9a\x01\n" +
+	"\tconfirmed\x18\xd2\x01 \x01(\bR\tconfirmed\x129\n" +
+	"\vwithholding\x18\xd7\x01 \x01(\v2\x16.karasu.v1.WithholdingR\vwithholding\x12\x1e\n" +
+	"\n" +
+	"ends_study\x18\xd8\x01 \x01(\bR\tendsStudyJ\x06\b\xd3\x01\x10\xd7\x01R\fexempt_sizesR\vtried_sizesR\x04workR\x16scales_up_to_fast_size\"\x98\x01\n" +
+	"\vWithholding\x12%\n" +
+	"\x0eclearing_sizes\x18\x01 \x03(\tR\rclearingSizes\x12*\n" +
+	"\x04step\x18\x02 \x01(\v2\x16.karasu.v1.RuntimeStepR\x04step\x126\n" +
+	"\vfirst_trial\x18\x03 \x01(\v2\x15.karasu.v1.HeavyTrialR\n" +
+	"firstTrial\"l\n" +
+	"\vRuntimeStep\x12\x1b\n" +
+	"\tfast_size\x18\x01 \x01(\tR\bfastSize\x12\x1b\n" +
+	"\tslow_size\x18\x02 \x01(\tR\bslowSize\x12#\n" +
+	"\rtrusted_sizes\x18\x03 \x03(\tR\ftrustedSizes\"l\n" +
+	"\n" +
+	"HeavyTrial\x12\x12\n" +
+	"\x04size\x18\x01 \x01(\tR\x04size\x12'\n" +
+	"\x0fruntime_seconds\x18\x02 \x01(\x01R\x0eruntimeSeconds\x12!\n" +
+	"\flargest_size\x18\x03 \x01(\tR\vlargestSize\"\x9a\x01\n" +
 	"\bRunDoubt\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x14\n" +
@@ -719,33 +842,37 @@ func file_karasu_v1_doubt_proto_rawDescGZIP() []byte {
 	return file_karasu_v1_doubt_proto_rawDescData
 }
 
-var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_karasu_v1_doubt_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_karasu_v1_doubt_proto_goTypes = []any{
 	(*Doubt)(nil),               // 0: karasu.v1.Doubt
-	(*WorkEvidence)(nil),        // 1: karasu.v1.WorkEvidence
-	(*RunDoubt)(nil),            // 2: karasu.v1.RunDoubt
-	(*ConfirmRunsRequest)(nil),  // 3: karasu.v1.ConfirmRunsRequest
-	(*ConfirmRunsResponse)(nil), // 4: karasu.v1.ConfirmRunsResponse
-	(*ListDoubtsRequest)(nil),   // 5: karasu.v1.ListDoubtsRequest
-	(*ListDoubtsResponse)(nil),  // 6: karasu.v1.ListDoubtsResponse
-	(*PublishJobRequest)(nil),   // 7: karasu.v1.PublishJobRequest
-	(*PublishJobResponse)(nil),  // 8: karasu.v1.PublishJobResponse
+	(*Withholding)(nil),         // 1: karasu.v1.Withholding
+	(*RuntimeStep)(nil),         // 2: karasu.v1.RuntimeStep
+	(*HeavyTrial)(nil),          // 3: karasu.v1.HeavyTrial
+	(*RunDoubt)(nil),            // 4: karasu.v1.RunDoubt
+	(*ConfirmRunsRequest)(nil),  // 5: karasu.v1.ConfirmRunsRequest
+	(*ConfirmRunsResponse)(nil), // 6: karasu.v1.ConfirmRunsResponse
+	(*ListDoubtsRequest)(nil),   // 7: karasu.v1.ListDoubtsRequest
+	(*ListDoubtsResponse)(nil),  // 8: karasu.v1.ListDoubtsResponse
+	(*PublishJobRequest)(nil),   // 9: karasu.v1.PublishJobRequest
+	(*PublishJobResponse)(nil),  // 10: karasu.v1.PublishJobResponse
 }
 var file_karasu_v1_doubt_proto_depIdxs = []int32{
-	1, // 0: karasu.v1.Doubt.work:type_name -> karasu.v1.WorkEvidence
-	0, // 1: karasu.v1.ConfirmRunsResponse.doubts:type_name -> karasu.v1.Doubt
-	0, // 2: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
-	5, // 3: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
-	3, // 4: karasu.v1.ReviewService.ConfirmRuns:input_type -> karasu.v1.ConfirmRunsRequest
-	7, // 5: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
-	6, // 6: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
-	4, // 7: karasu.v1.ReviewService.ConfirmRuns:output_type -> karasu.v1.ConfirmRunsResponse
-	8, // 8: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
-	6, // [6:9] is the sub-list for method output_type
-	3, // [3:6] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	1,  // 0: karasu.v1.Doubt.withholding:type_name -> karasu.v1.Withholding
+	2,  // 1: karasu.v1.Withholding.step:type_name -> karasu.v1.RuntimeStep
+	3,  // 2: karasu.v1.Withholding.first_trial:type_name -> karasu.v1.HeavyTrial
+	0,  // 3: karasu.v1.ConfirmRunsResponse.doubts:type_name -> karasu.v1.Doubt
+	0,  // 4: karasu.v1.ListDoubtsResponse.doubts:type_name -> karasu.v1.Doubt
+	7,  // 5: karasu.v1.ReviewService.ListDoubts:input_type -> karasu.v1.ListDoubtsRequest
+	5,  // 6: karasu.v1.ReviewService.ConfirmRuns:input_type -> karasu.v1.ConfirmRunsRequest
+	9,  // 7: karasu.v1.ReviewService.PublishJob:input_type -> karasu.v1.PublishJobRequest
+	8,  // 8: karasu.v1.ReviewService.ListDoubts:output_type -> karasu.v1.ListDoubtsResponse
+	6,  // 9: karasu.v1.ReviewService.ConfirmRuns:output_type -> karasu.v1.ConfirmRunsResponse
+	10, // 10: karasu.v1.ReviewService.PublishJob:output_type -> karasu.v1.PublishJobResponse
+	8,  // [8:11] is the sub-list for method output_type
+	5,  // [5:8] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_doubt_proto_init() }
@@ -759,7 +886,7 @@ func file_karasu_v1_doubt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_doubt_proto_rawDesc), len(file_karasu_v1_doubt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

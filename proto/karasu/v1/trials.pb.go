@@ -465,7 +465,7 @@ type TrialTerms struct {
 	// The hash of the command and its scripts if the job's earlier trials ran another, of at most 128 bytes.
 	ChangedCommand string          `protobuf:"bytes,80,opt,name=changed_command,json=changedCommand,proto3" json:"changed_command,omitempty"`
 	Outline        *CommandOutline `protobuf:"bytes,81,opt,name=outline,proto3,oneof" json:"outline,omitempty"`
-	// The user has stated no cost limit, so each version of the job may spend max_cost_usd, and that limit stops no trial.
+	// The user has stated no cost limit, so each version of the job may spend max_cost_usd, and that limit stops only a trial that seems to hang.
 	MaxCostPerVersion bool `protobuf:"varint,82,opt,name=max_cost_per_version,json=maxCostPerVersion,proto3" json:"max_cost_per_version,omitempty"`
 	// The user has stated no limit on trials, so an edited command or any new version gets max_runs again.
 	MaxRunsIsDefault bool `protobuf:"varint,83,opt,name=max_runs_is_default,json=maxRunsIsDefault,proto3" json:"max_runs_is_default,omitempty"`
@@ -846,7 +846,7 @@ type LoggedTrial struct {
 	// How long the trial ran, and how much of that its command needed beside the job.
 	WallSeconds     float64 `protobuf:"fixed64,8,opt,name=wall_seconds,json=wallSeconds,proto3" json:"wall_seconds,omitempty"`
 	OverheadSeconds float64 `protobuf:"fixed64,9,opt,name=overhead_seconds,json=overheadSeconds,proto3" json:"overhead_seconds,omitempty"`
-	// The program failed, and the scheduler gave no cause.
+	// The program has failed, or has given up at a time limit of its own, and the scheduler gave no cause.
 	Crashed bool `protobuf:"varint,10,opt,name=crashed,proto3" json:"crashed,omitempty"`
 	// A JSON document of up to 256 KiB, with which a client compares the trial with later ones.
 	Details []byte `protobuf:"bytes,11,opt,name=details,proto3" json:"details,omitempty"`

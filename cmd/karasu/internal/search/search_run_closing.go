@@ -5,12 +5,9 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/trials"
-	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/rationale"
-	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/wire"
 )
 
 // leaveJobWhole makes a closing run if the search's trials have left the job's output incomplete. It makes none
@@ -22,8 +19,8 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 	case hasResult && r.IsOutputIncomplete:
 		handed, _ := c.productionSize(a, *r) // the best size completes the output too
 		// A job that is being measured again keeps a size of its earlier command, on which this one may not work.
-		if handed.IsInDoubt() && report.IsRemeasuring(r.State) {
-			handed.Size = farSlowerSize(r.State, r.Best.GetRun().GetConfiguration())
+		if handed.IsInDoubt() && (handed.Size == nil || report.IsRemeasuring(r.State)) {
+			handed.Size = handover.TrustedSize(r.State.GetDoubts(), r.Best.GetRun().GetConfiguration())
 		}
 		return runner.Close(a.Ctx, r, handed.Size, trials.LastDidNotComplete)
 	case hasEndedByItself && r.IsOutputIncomplete:
@@ -40,8 +37,8 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 			return err
 		}
 		size := kept.Size
-		if rationale.Origin(r.State.GetProduction().GetOrigin()).IsInterim() {
-			size = farSlowerSize(r.State, r.LastRanOn)
+		if hasNoOwnSize := size == nil || rationale.Origin(r.State.GetProduction().GetOrigin()).IsInterim(); hasNoOwnSize {
+			size = handover.TrustedSize(r.State.GetDoubts(), r.LastRanOn)
 		}
 		if kept.IsInDoubt() && size != nil && !proto.Equal(size, r.LastRanOn) {
 			r.IsOutputIncomplete = true
@@ -49,15 +46,4 @@ func (c searchRunCmd) leaveJobWhole(a *cmdutil.App, runner *trials.Runner, r *tr
 		}
 	}
 	return nil
-}
-
-// farSlowerSize applies [handover.FarSlowerSize] to a search and the size of one of its trials.
-func farSlowerSize(s *karasuv1.SearchState, other *karasuv1.Configuration) *karasuv1.Configuration {
-	var runs []model.Run
-	for _, step := range s.GetSteps() {
-		run, _ := wire.ToRun(step.GetRun()) // the daemon has validated it
-		runs = append(runs, run)
-	}
-	move := rationale.Move{Named: other, Goal: rationale.GoalOfSearch(s.GetSettings())}
-	return handover.FarSlowerSize(s.GetDoubts(), move, handover.CompletedAmong(runs))
 }

@@ -15,9 +15,6 @@ import (
 
 // A study ends early when its first trials show that further ones would measure nothing either.
 
-// maxFutileTrials is the number of trials within which a study must have completed on two sizes.
-const maxFutileTrials = 3
-
 // doubtsAbout returns those of a trial that has ended.
 func (r *Runner) doubtsAbout(t *trial) (doubts model.Doubts) {
 	if t.ending.Kind == wrapper.Failed {
@@ -73,19 +70,10 @@ func (s *situation) futility() futility {
 	if pattern := cmp.Or(futility{reason: s.timeLimitPattern()}, s.failurePattern(), s.endlessFailures()); pattern.reason != "" {
 		return pattern
 	}
-	isFinal := func(d *karasuv1.Doubt) bool {
-		kind := doubt.Kind(d.GetKind())
-		isAboutFailures := kind.IsAboutFailures() // a larger size may complete, so their pattern decides
-		mayStillPass := d.GetProvisional() && (s.Spent().Trials < maxFutileTrials || d.GetKind() == "jump")
-		awaitsRepeat := d.GetKind() == "superlinear" && s.state.GetNext().GetRepeat() // the first trial may have been slow
-		reason := model.DoubtReason(d.GetReason())
-		isRough := reason == model.DoubtDrift || reason == model.DoubtUnseenWorkers // the curve is still worth its few minutes
-		awaitsWitness := kind == doubt.Flat && s.state.GetNext().GetChecksWork()
-		sparesStudy := d.GetConcernsOnlyPeers() || kind.ConcernsOnlyCost() || d.GetScalesUpToFastSize()
-		return !isAboutFailures && !mayStillPass && !awaitsRepeat && !awaitsWitness && !isRough && !sparesStudy
-	}
+	isFinal := func(d *karasuv1.Doubt) bool { return d.GetEndsStudy() && !d.GetConfirmed() }
+	mayEndDoubt := s.state.GetNext().GetRepeat() || s.state.GetNext().GetChecksWork()
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
-	if s.Spent().Trials > 0 && !s.Launcher.HidesSlurm && slices.ContainsFunc(s.state.GetDoubts(), isFinal) {
+	if s.Spent().Trials > 0 && !s.Launcher.HidesSlurm && !mayEndDoubt && slices.ContainsFunc(s.state.GetDoubts(), isFinal) {
 		return futility{"the trials may not show how the program scales" + s.unitHint() + s.flatHint(), seeOutput(s.trials...)}
 	}
 	return futility{}
@@ -155,7 +143,7 @@ func (s *situation) failurePattern() futility {
 		return futility{}
 	}
 	largest := slices.MaxFunc(failed, func(a, b *trial) int { return cmp.Compare(a.Configuration.ScaleOut, b.Configuration.ScaleOut) })
-	maxTrials := maxFutileTrials
+	maxTrials := doubt.MaxFutileTrials
 	if suspectsCause := len(s.state.GetNext().GetFailureNotes()) > 0; suspectsCause && len(completed) == 1 {
 		maxTrials = maxFailedTrials
 	}

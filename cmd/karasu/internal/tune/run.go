@@ -128,6 +128,9 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 		if isInDoubt {
 			a.NoteDoubts(doubts)
 		}
+		if step := rationale.StepAgainst(doubts, nil); step != nil {
+			example, description = step.GetSlowSize(), step.GetSlowSize()
+		}
 		// The latest run of a job in doubt may be the false one. Without a run, any example serves.
 		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil && !isInDoubt {
 			example = report.Configuration(latest.GetConfiguration())

@@ -1,0 +1,84 @@
+package doubt
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/karasu-project/karasu/model"
+)
+
+// A job that crashes early without an exit code leaves a step in its runtimes. So does one whose communication becomes
+// slow, and a clock cannot tell the two apart.
+
+// Step is a gap in a job's runtimes that an early crash could explain. Its zero value is none.
+type Step struct {
+	// Fast and Slow are the sizes on its two sides.
+	Fast, Slow model.Configuration
+	// Trusted are the completed sizes that are not on its fast side, slowest first.
+	Trusted []model.Configuration
+}
+
+// Exists reports whether there is a step.
+func (s Step) Exists() bool { return s.Fast.ScaleOut > 0 }
+
+// findStep looks among the sizes that are too fast, so a memory cliff is no step. If needsEdge is true, such a size
+// must also be at an edge of its curve.
+func findStep(points []model.Point, runs []model.Run, style model.Style, needsEdge bool) (s Step) {
+	timed := model.Runtimes(points)
+	trusted := completedOf(timed)
+	for _, found := range tooFastSizes(points, runs, style) {
+		slow, fastSide := found.slow, curve{found.fast}
+		if needsEdge {
+			slow, fastSide = edgeAt(found.fast, timed)
+		}
+		if len(fastSide) > 0 && !s.Exists() {
+			s.Fast, s.Slow = found.fast.Configuration, slow.Configuration
+		}
+		trusted = slices.DeleteFunc(trusted, func(p model.Point) bool { return slices.Contains(fastSide, p) })
+	}
+	if !s.Exists() {
+		return s
+	}
+	slices.SortStableFunc(trusted, func(a, b model.Point) int { return cmp.Compare(b.LogRuntime, a.LogRuntime) })
+	for _, p := range trusted {
+		s.Trusted = append(s.Trusted, p.Configuration)
+	}
+	return s
+}
+
+// edgeAt returns a neighbouring size that took [maxUnexplained] times as long as a fast one, after allowing for any extra
+// cores of that, and the sizes on the fast side. There are none if one of them took over a third as long as the
+// neighbour, or if they scale plausibly.
+func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide curve) {
+	for _, c := range curvesOf(timed) {
+		at := slices.Index(c, fast)
+		if at < 0 {
+			continue
+		}
+		isEdge := func(neighbour int, side curve) bool {
+			isNearNeighbour := func(p model.Point) bool { return curve{c[neighbour], p}.speedUp(0, 1) < maxUnexplained }
+			isFarFaster := c.speedUp(neighbour, at) >= maxUnexplained*max(c.growth(neighbour, at), 1)
+			return isFarFaster && !slices.ContainsFunc(side, isNearNeighbour) && !side.scalesPlausibly()
+		}
+		if at+1 < len(c) && isEdge(at+1, c[:at+1]) {
+			return c[at+1], c[:at+1]
+		}
+		if at > 0 && isEdge(at-1, c[at:]) {
+			return c[at-1], c[at:]
+		}
+	}
+	return slow, nil
+}
+
+// scalesPlausibly reports whether three sizes in a row get faster by a tenth each, or get clearly faster and then pass
+// their peak, as under a quota of cores. The times of crashes are level.
+func (c curve) scalesPlausibly() bool {
+	gains := func(i int) bool { return c.speedUp(i, i-1) < 0.9 }
+	for i := 2; i < len(c); i++ {
+		hasPeak := c.scalesUpTo(i-1) && c.speedUp(i, i-1) >= minSpeedUp
+		if gains(i-1) && gains(i) || hasPeak {
+			return true
+		}
+	}
+	return false
+}
