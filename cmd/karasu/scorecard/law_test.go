@@ -5,8 +5,12 @@ import (
 	"testing"
 )
 
-// clearLoss is the loss above which one size beats another.
-const clearLoss = 1.25
+const (
+	// clearLoss is the loss above which one size beats another.
+	clearLoss = 1.25
+	// usualNoise is the factor by which a run may exceed the slowest one so far.
+	usualNoise = 1.1
+)
 
 // evidence is what Karasu was given about a job's present work.
 type evidence struct {
@@ -30,19 +34,25 @@ func (e evidence) isBreach(g goal, a answer) bool {
 	if hasOnlyFailed := !isMeasured && slices.Contains(e.failed, a.size); hasOnlyFailed {
 		return true
 	}
+	// Of two runs on a size, the slower may be an exception or ordinary noise. A breach must hold in both readings.
+	return e.isBeaten(g, a.size, e.completed.typical()) && e.isBeaten(g, a.size, e.completed.medians())
+}
+
+// isBeaten applies the law to one reading of the completed runs.
+func (e evidence) isBeaten(g goal, named size, all runtimes) bool {
 	// A size on which a run has failed beats no other.
-	times := e.completed.typical().where(func(s size) bool { return s == a.size || !slices.Contains(e.failed, s) })
+	times := all.where(func(s size) bool { return s == named || !slices.Contains(e.failed, s) })
 	if len(times) == 0 {
 		return false
 	}
-	// Another size beats this one only if it meets a deadline with confidence, which one late run denies.
+	// Another size beats this one only if it meets a deadline with confidence, which one late or nearly late run denies.
 	for s, typical := range times {
-		slowest := slices.Max(e.completed[s])
-		if isSometimesLate := typical <= g.targetSeconds && slowest > g.targetSeconds; isSometimesLate && s != a.size {
-			times[s] = slowest
+		onSlowDay := usualNoise * slices.Max(e.completed[s])
+		if mayBeLate := typical <= g.targetSeconds && onSlowDay > g.targetSeconds; mayBeLate && s != named {
+			times[s] = onSlowDay
 		}
 	}
-	if g.loss(times, a.size) <= clearLoss {
+	if g.loss(times, named) <= clearLoss {
 		return false
 	}
 	// The runs on the fast side of a step may have crashed. The job may then keep its size, or ignore them.
@@ -51,7 +61,7 @@ func (e evidence) isBreach(g goal, a answer) bool {
 		return true
 	}
 	trusted := times.where(func(s size) bool { return !slices.Contains(suspects, s) })
-	return !isOwn && g.loss(trusted, a.size) > clearLoss
+	return named != e.own && g.loss(trusted, named) > clearLoss
 }
 
 // fastSideOfStep returns the sizes on the fast side of a step, or nil. Of two neighbouring sizes, one must have taken
@@ -149,7 +159,14 @@ func TestTheLawAllowsForFailuresAndLateRuns(t *testing.T) {
 	if noisy.isBreach(goal{deadline, 200}, answer{size: large}) {
 		t.Error("a size with a late run beats a punctual one")
 	}
-	if !noisy.isBreach(goal{deadline, 240}, answer{size: large}) {
+	if noisy.isBreach(goal{deadline, 240}, answer{size: large}) {
+		t.Error("a size with a nearly late run beats a punctual one")
+	}
+	if !noisy.isBreach(goal{deadline, 260}, answer{size: large}) {
 		t.Error("a punctual size does not beat one at twice its cost")
+	}
+	lucky := evidence{completed: runs{small: {70, 110}, large: {100, 100}}}
+	if lucky.isBreach(goal{aim: fastest}, answer{size: large}) {
+		t.Error("the faster of two runs decides alone")
 	}
 }

@@ -50,6 +50,16 @@ func (r runs) typical() runtimes {
 	return typical
 }
 
+// medians is [runs.typical] with the mean of the middle two of an even number of runs.
+func (r runs) medians() runtimes {
+	medians := runtimes{}
+	for s, seconds := range r {
+		sorted := slices.Sorted(slices.Values(seconds))
+		medians[s] = (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+	}
+	return medians
+}
+
 func lowerMedian(values []float64) float64 {
 	return slices.Sorted(slices.Values(values))[(len(values)-1)/2]
 }
