@@ -36,6 +36,8 @@ type request struct {
 	purpose purpose
 	// isPrediction is true if the request serves a prediction or a sweep.
 	isPrediction bool
+	// listsNodes is true if the user of a recommendation has listed its sizes.
+	listsNodes bool
 	// settings are what a search stores.
 	settings *karasuv1.SearchSettings
 	workload model.Workload

@@ -105,7 +105,11 @@ func (a *Advisor) storedResult(t *session, e *evidence, p *search.Problem) *sear
 	_, isAnswer := e.answers(p, known)[t.Result.Size]
 	// Outside production, the search's method chooses among the answers, and it has done so for the stored result.
 	keepsAnyAnswer := t.Result.Stopped || !e.job.InProduction()
-	if isAnswer && keepsAnyAnswer || e.incumbent(p, known, known.Predictions) == known.Incumbent {
+	if isAnswer && keepsAnyAnswer {
+		return known
+	}
+	anew := &evaluation{evidence: e, problem: p, result: &search.Evaluation{Predictions: known.Predictions, Incumbent: e.incumbent(p, known, known.Predictions)}}
+	if anew.withLawfulIncumbent().result.Incumbent == known.Incumbent {
 		return known
 	}
 	return nil

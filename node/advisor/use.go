@@ -19,8 +19,8 @@ func (t *evidence) fixedBusyCores() float64 {
 }
 
 // withBusyCores omits the candidates with fewer cores than a job keeps busy on every size. Such a job has ignored its size, and
-// would be slower if it really got so few. If no candidate has enough, the largest remain. If only speed counts, each machine type
-// keeps just its smallest size with enough, since noise alone would favour a larger one.
+// would be slower if it really got so few. If no candidate has enough, the largest remain. So does a size whose own runs
+// have kept to its cores.
 func (t *evidence) withBusyCores(all []search.Candidate) []search.Candidate {
 	busy := t.fixedBusyCores()
 	if busy == 0 || len(all) == 0 {
@@ -31,16 +31,11 @@ func (t *evidence) withBusyCores(all []search.Candidate) []search.Candidate {
 	}
 	largest := slices.MaxFunc(all, func(a, b search.Candidate) int { return cmp.Compare(cores(a), cores(b)) })
 	needed := min(doubt.CoresFor(busy), cores(largest))
-	seeksSpeed, hasEnough := t.goal.Objective() == search.Runtime && !t.goal.IsStudy(), map[string]bool{}
-	var kept []search.Candidate
-	for _, c := range all { // those of a machine type are sorted by size
-		name := c.Configuration.MachineType
-		if isUseful := cores(c) >= needed && !(seeksSpeed && hasEnough[name]); isUseful || c.Configuration == t.compared {
-			kept = append(kept, c)
-		}
-		hasEnough[name] = cores(c) >= needed
-	}
-	return kept
+	return slices.DeleteFunc(slices.Clone(all), func(c search.Candidate) bool {
+		runs := history.Completed(t.job.On(c.Configuration))
+		hasSufficed := len(runs) > 0 && !slices.ContainsFunc(runs, func(r *history.Run) bool { return doubt.CoresFor(r.BusyCores()) > cores(c) })
+		return cores(c) < needed && !hasSufficed && c.Configuration != t.compared
+	})
 }
 
 // withoutIdleGain applies the engine's limit for jobs with idle cores to the forecasts of another model.

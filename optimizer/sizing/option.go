@@ -36,6 +36,11 @@ func (a *Assessment) Held(c model.Configuration) float64 { return a.forecasts.He
 // IdleFloor is [forecast.Forecaster.IdleFloor].
 func (a *Assessment) IdleFloor(c model.Configuration) float64 { return a.forecasts.IdleFloor(c) }
 
+// IsComparable reports whether the job has completed on a configuration with about its present input and work.
+func (a *Assessment) IsComparable(c model.Configuration) bool {
+	return a.Tried(c) > 0 && a.forecasts.HasSimilarRuns(c) && !a.forecasts.IsStale(c) && !a.forecasts.MayBeOutdated(c)
+}
+
 // Objection returns the first objection among the rules of some classes, or nil.
 func (o Option) Objection(classes ...rules.Class) *rules.Objection {
 	if found := o.of.rules.Check(o.Configuration, classes...); found != nil {

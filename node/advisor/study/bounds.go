@@ -1,6 +1,7 @@
 package study
 
 import (
+	"math"
 	"slices"
 )
 
@@ -14,4 +15,22 @@ func Bounds(measured []Size, nodes int) (low, high float64) {
 	}
 	flat, proportional := curve[0].Seconds, curve[0].nodeSeconds()/float64(nodes)
 	return min(flat, proportional), max(flat, proportional)
+}
+
+// AtBest returns the runtime that at least one measured size allows an untried number of nodes. It follows the slope of the
+// nearest two sizes in log space. Outside their range, more nodes are never slower, and never faster than in proportion.
+func (c Curve) AtBest(nodes int) float64 {
+	growth := func(from Size) float64 { return float64(nodes) / float64(from.Nodes) }
+	if len(c) == 1 {
+		return c[0].Seconds / max(1, growth(c[0]))
+	}
+	above, _ := slices.BinarySearchFunc(c, nodes, func(s Size, n int) int { return s.Nodes - n })
+	upper := min(max(above, 1), len(c)-1)
+	small, large := c[upper-1], c[upper]
+	slope := math.Log(large.Seconds/small.Seconds) / math.Log(float64(large.Nodes)/float64(small.Nodes))
+	if isOutside := above != upper; isOutside {
+		slope = min(max(slope, -1), 0)
+	}
+	from := c[max(above-1, 0)]
+	return from.Seconds * math.Pow(growth(from), slope)
 }

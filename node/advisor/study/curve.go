@@ -22,6 +22,11 @@ func (c Curve) SpeedUp(i int) float64 { return c[0].Seconds / c[i].Seconds }
 // Efficiency returns a size's share of linear speed-up.
 func (c Curve) Efficiency(i int) float64 { return c[0].nodeSeconds() / c[i].nodeSeconds() }
 
+// LongestEfficient returns the longest runtime in seconds with which a number of nodes has an efficiency.
+func (c Curve) LongestEfficient(nodes int, efficiency float64) float64 {
+	return c[0].nodeSeconds() / (float64(nodes) * (efficiency - roundingError))
+}
+
 func (s Size) nodeSeconds() float64 { return float64(s.Nodes) * s.Seconds }
 
 func (c Curve) where(keep func(Size) bool) Curve {
