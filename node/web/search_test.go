@@ -62,7 +62,7 @@ func TestASearchInDoubtHasNoResultUntilItsRunsAreConfirmed(t *testing.T) {
 	}
 	d.store(t, inProduction)
 	for job, lead := range map[string]string{
-		"new":  "Use 16 × m5.xlarge for now, although the job's runs are in doubt. That is its slowest size, since it may have ended early on the faster ones.",
+		"new":  "No size is recommended, because the job's runs are in doubt.",
 		"kept": "Keep 16 × m5.xlarge, because the job's runs are in doubt.",
 	} {
 		call(t, d.api.StartSearch, &karasuv1.StartSearchRequest{Settings: &karasuv1.SearchSettings{

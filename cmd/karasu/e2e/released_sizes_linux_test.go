@@ -30,6 +30,7 @@ type sizedJob struct {
 const (
 	scalingSeconds = "60 + 4800 / $1"
 	flatSeconds    = "600 + $1"
+	slowingSeconds = "$1 < 16 ? 300 + 500 * $1 : 9000"
 	// crashingSeconds are those of a job that hides a crash on fewer than four nodes.
 	crashingSeconds = "$1 < 4 ? 5 : 60 + 4800 / $1"
 	// cachedSeconds are those of a job whose first run does work that later ones find done.
@@ -38,6 +39,8 @@ const (
 	solverLabels      = " --infrastructure aws-ec2 --framework mpi --algorithm gromacs"
 	importsTable      = "import csv TABLE:nodes --machine-type c5.xlarge" + solverLabels
 	runsOnEight       = "run --baseline 8xc5.xlarge --daemon-timeout 1m COMMAND"
+	runsAsAdvised     = "run --daemon-timeout 1m COMMAND"
+	searchesFastest   = "search run --solo --machine-types c5.xlarge --nodes 1,2,4,8,16 --objective runtime --min-runs 5" + solverLabels
 	searchOfSizes     = "search run --solo --machine-types c5.xlarge --nodes 1,2,4,8,16 --target 30m" + solverLabels
 	searchesAlone     = searchOfSizes + " COMMAND"
 	searchesFromEight = searchOfSizes + " --baseline 8xc5.xlarge COMMAND"
@@ -54,7 +57,7 @@ var sizedJobs = []sizedJob{
 	{"crashing-table-in-production", crashingSeconds, []string{importsTable, runsOnEight}},
 	{"search", scalingSeconds, []string{searchesFromEight}},
 	{"search-alone", scalingSeconds, []string{searchesAlone}},
-	{"search-in-production", scalingSeconds, []string{searchesFromEight, "run --daemon-timeout 1m COMMAND"}},
+	{"search-in-production", scalingSeconds, []string{searchesFromEight, runsAsAdvised}},
 	{"short-search", scalingSeconds, []string{searchOfSizes + " --baseline 8xc5.xlarge --max-runs 2 COMMAND"}},
 	{"flat-search", flatSeconds, []string{searchesFromEight}},
 	{"crashing-search", crashingSeconds, []string{searchesFromEight}},
@@ -66,6 +69,15 @@ var sizedJobs = []sizedJob{
 	}},
 }
 
+// waitingJobs have run in production while a doubt decided their size.
+var waitingJobs = []sizedJob{
+	{"table-with-a-step", crashingSeconds, []string{importsTable, runsAsAdvised}},
+	{"search-with-a-step", crashingSeconds, []string{searchesAlone, runsAsAdvised}},
+	{"slowing-table", slowingSeconds, []string{importsTable, runsAsAdvised}},
+	{"slowest-baseline", slowingSeconds, []string{searchesFastest + " --baseline 16xc5.xlarge COMMAND", runsAsAdvised}},
+	{"good-baseline", "1000 + 25 * $1", []string{searchesFastest + " --baseline 4xc5.xlarge COMMAND", runsAsAdvised}},
+}
+
 // changedSize is an answer that has changed on purpose. The changelog or the upgrade guide must name it too.
 type changedSize struct {
 	job string
@@ -75,7 +87,12 @@ type changedSize struct {
 	reason   string
 }
 
-const getsAnInterimSize = "a job in doubt that has no size of its own gets an interim one"
+const (
+	getsAnInterimSize = "a job in doubt that has no size of its own gets an interim one"
+	getsNoneAtAStep   = "at a step, a job that has never run in production gets no size"
+	startsOnItsBest   = "a job without a size of its own starts on the best one on which it has completed"
+	leavesABeatenSize = "the shape of a curve keeps no job on a size that another clearly beats"
+)
 
 var changedSizes = []changedSize{
 	{"flat-table", "0.16.0", jobSizes{noSize, noSize, true}, jobSizes{"1xc5.xlarge", "2xc5.xlarge", true}, getsAnInterimSize},
@@ -89,13 +106,26 @@ var changedSizes = []changedSize{
 		"gpu-table", "0.16.0", jobSizes{"1xg5.12xlarge-12cpu-1gpu", noSize, false}, jobSizes{"1xg5.12xlarge", noSize, false},
 		"the variables name whole nodes",
 	},
+	{"table", "0.17.0", jobSizes{"1xc5.xlarge", noSize, false}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", false}, startsOnItsBest},
+	{"flat-table", "0.17.0", jobSizes{"1xc5.xlarge", "2xc5.xlarge", true}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", true}, startsOnItsBest},
+	{"crashing-table", "0.17.0", jobSizes{"4xc5.xlarge", "4xc5.xlarge", true}, jobSizes{noSize, noSize, true}, getsNoneAtAStep},
+	{"crashing-search-alone", "0.17.0", jobSizes{"4xc5.xlarge", "4xc5.xlarge", true}, jobSizes{noSize, noSize, true}, getsNoneAtAStep},
 }
 
 func TestReleasedJobsKeepTheirSizes(t *testing.T) {
-	sinceRelease(t, firstWithKeptSizes, testJobsKeepTheirSizes, andLater(firstWithKeptSizes)...)
+	sinceRelease(t, firstWithKeptSizes, func(t *testing.T, r release, o *organisation) {
+		testJobsKeepTheirSizes(t, r, o, sizedJobs)
+	}, andLater(firstWithKeptSizes)...)
 }
 
-func testJobsKeepTheirSizes(t *testing.T, r release, o *organisation) {
+func TestReleasedJobsInDoubtLeaveOnlyABeatenSize(t *testing.T) {
+	const firstWithInterimSizes = "0.17.0"
+	sinceRelease(t, firstWithInterimSizes, func(t *testing.T, r release, o *organisation) {
+		testJobsKeepTheirSizes(t, r, o, waitingJobs)
+	}, firstWithInterimSizes)
+}
+
+func testJobsKeepTheirSizes(t *testing.T, r release, o *organisation, sizedJobs []sizedJob) {
 	folder := t.TempDir()
 	o.inside = []string{"env", "-C", folder}
 	for _, j := range sizedJobs {

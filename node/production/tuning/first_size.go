@@ -32,13 +32,19 @@ func (l *ledger) addFirstSizes(ctx context.Context, r *karasuv1.BeginRunRequest,
 		suggested = l.bestCompleted(ctx, r)
 	}
 	inDoubt := rationale.InDoubt(doubts, rationale.Move{Named: suggested})
+	targetSeconds := l.targetOf(r, found.Settings)
+	stays := suggested != nil && l.staysForNow(doubts, suggested, found.Settings, targetSeconds)
 	switch {
 	case suggested == nil:
 	case inDoubt:
-		if interim := handover.Interim(doubts, suggested, l.targetOf(r, found.Settings)); interim.Size == nil || canApply(r, interim.Size) {
+		interim := handover.Interim(doubts, suggested, targetSeconds)
+		if stays && interim.Origin == rationale.Suggested {
+			interim = handover.Decision{Objection: rationale.Doubtful}
+		}
+		if interim.Size == nil || canApply(r, interim.Size) {
 			f.Interim = interim
 		}
-	case f.Search == nil && !l.staysForNow(doubts, suggested, found.Settings, l.targetOf(r, found.Settings)):
+	case f.Search == nil && !stays:
 		f.BestCompleted = suggested
 	}
 	// A log shows the job at work, whereas a benchmark's last row was merely measured last. In doubt, either may be the false one.

@@ -9,17 +9,16 @@ import (
 	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/advisor/choice"
-	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// staysForNow reports whether a job that has waited in production keeps its size. While the shape of its curve is
+// staysForNow reports whether a job that has waited in production keeps its size. While a doubt about its runs is
 // unconfirmed, it moves only to a size that clearly beats that one. The settings of its search may be nil.
 func (l *ledger) staysForNow(doubts []*karasuv1.Doubt, better *karasuv1.Configuration, searched *karasuv1.SearchSettings, targetSeconds float64) bool {
-	isOpenShape := func(d *karasuv1.Doubt) bool { return doubt.Kind(d.GetKind()).SuspectsEarlyCrash() && !d.GetConfirmed() }
+	isOpen := func(d *karasuv1.Doubt) bool { return !d.GetConcernsOnlyPeers() && !d.GetConfirmed() }
 	present, other := jobs.Configuration(l.status.GetBaseline()), jobs.Configuration(better)
-	if !l.state.GetAwaitsSearch() || present == other || !slices.ContainsFunc(doubts, isOpenShape) || !l.measured(nil) {
+	if !l.state.GetAwaitsSearch() || present == other || !slices.ContainsFunc(doubts, isOpen) || !l.measured(nil) {
 		return false
 	}
 	minEfficiency := searched.GetMinEfficiency()
