@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -38,7 +39,8 @@ func countAnswer(ctx context.Context, isInDoubt bool) {
 	}
 }
 
-// recommend returns the size of a node's answer.
+// recommend returns the size of a node's answer. If a step leaves the job without one, it is the slow size that the message
+// offers as a baseline, because a benchmark confirms no runs.
 func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (model.Configuration, error) {
 	res, err := d.api().Recommend(ctx, connect.NewRequest(&karasuv1.RecommendRequest{Settings: s}))
 	if err != nil {
@@ -46,6 +48,9 @@ func (d *daemon) recommend(ctx context.Context, s *karasuv1.SearchSettings) (mod
 	}
 	countAnswer(ctx, res.Msg.GetInDoubt())
 	named := res.Msg.GetAnswer().GetPrediction()
+	if step := rationale.StepAgainst(res.Msg.GetDoubts(), nil); named == nil && step != nil {
+		return model.ParseConfiguration(step.GetSlowSize())
+	}
 	if named == nil {
 		return model.Configuration{}, errors.New("no size was recommended")
 	}
