@@ -62,7 +62,7 @@ func (ev *evaluation) runtimes() (r runtimes) {
 	r.checksWork = work != nil && !ev.goal.IsStudy() && slices.Contains([]string{"", "cost", "core-hours"}, ev.settings.GetObjective())
 	r.areEqual = doubt.Spread(r.points) <= noiseRatio || r.checksWork && doubt.Spread(r.points) <= doubt.EqualRatio
 	r.isFlat = slices.ContainsFunc(slices.Concat(doubt.OfCurve(r.points, ev.problem.Style), ofWork), func(d doubt.Doubt) bool {
-		return d.Kind == doubt.Flat || d.Kind == doubt.EqualRuntimes && r.checksWork
+		return d.Kind == doubt.Flat || d.Kind == doubt.EqualRuntimes
 	})
 	return r
 }

@@ -97,6 +97,8 @@ func (job searchJob) sizeOf(v variables) size {
 
 // searched is how a search went.
 type searched struct {
+	// first is the size of the first trial that has completed.
+	first size
 	evidence
 	// cost is that of all trials and the closing run, in the unit of [size.cost].
 	cost      float64
@@ -150,10 +152,18 @@ func (h *home) search(stored string, version int, job searchJob) searched {
 func (s *searched) add(on size, end ending) {
 	s.cost += on.cost(end.seconds)
 	if end.exitCode == 0 {
+		s.first = cmp.Or(s.first, on)
 		s.completed[on] = append(s.completed[on], end.seconds)
 	} else {
 		s.failed = append(s.failed, on)
 	}
+}
+
+// mayKeepOwn reports whether the search has no result, or its first trial may have done work that its repeat found done.
+func (s *searched) mayKeepOwn() bool {
+	const coldStart = 3
+	onFirst := s.completed[s.first]
+	return !s.hasResult || len(onFirst) > 1 && onFirst[0] > coldStart*slices.Max(onFirst[1:])
 }
 
 // openPipe creates a named pipe in the commands' folder. It is open for reading too, so that opening it never waits.
@@ -182,8 +192,8 @@ func (h *home) askSearches(jobs []searchJob) (cases []scored) {
 			name: job.name, goal: job.goal, truth: job.truth, evidence: result.evidence, trialCost: result.cost,
 			broken: only(job.candidates, func(s size) bool { return job.truth[s] == 0 }),
 			answers: []answer{
-				{outlet: format, size: job.sizeOf(h.formatted(stored, nil)), mayKeepOwn: !result.hasResult},
-				{outlet: run, size: job.sizeOf(h.started(stored, nil, job.command()...)), mayKeepOwn: !result.hasResult},
+				{outlet: format, size: job.sizeOf(h.formatted(stored, nil)), mayKeepOwn: result.mayKeepOwn()},
+				{outlet: run, size: job.sizeOf(h.started(stored, nil, job.command()...)), mayKeepOwn: result.mayKeepOwn()},
 			},
 		})
 	}

@@ -50,7 +50,14 @@ func findStep(points []model.Point, runs []model.Run, style model.Style, needsEd
 // cores of that, and the sizes on the fast side. There are none if one of them took over a third as long as the
 // neighbour, or if they scale plausibly.
 func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide curve) {
-	for _, c := range curvesOf(timed) {
+	// A stopped run may have hung, so it counts only if no size beyond it has completed.
+	mayHaveHung := func(stopped model.Point) bool {
+		return stopped.OK == 0 && slices.ContainsFunc(timed, func(p model.Point) bool {
+			at, beyond := stopped.Configuration.ScaleOut, p.Configuration.ScaleOut
+			return p.OK > 0 && p.Configuration.MachineType == stopped.Configuration.MachineType && (beyond > at) == (at > fast.Configuration.ScaleOut)
+		})
+	}
+	for _, c := range curvesOf(slices.DeleteFunc(slices.Clone(timed), mayHaveHung)) {
 		at := slices.Index(c, fast)
 		if at < 0 {
 			continue

@@ -70,13 +70,20 @@ func (s *situation) futility() futility {
 	if pattern := cmp.Or(futility{reason: s.timeLimitPattern()}, s.failurePattern(), s.endlessFailures()); pattern.reason != "" {
 		return pattern
 	}
-	isFinal := func(d *karasuv1.Doubt) bool { return d.GetEndsStudy() && !d.GetConfirmed() }
-	mayEndDoubt := s.state.GetNext().GetRepeat() || s.state.GetNext().GetChecksWork()
 	// The user was warned of a command whose time includes the queue, and has started it all the same.
-	if s.Spent().Trials > 0 && !s.Launcher.HidesSlurm && !mayEndDoubt && slices.ContainsFunc(s.state.GetDoubts(), isFinal) {
+	if s.Spent().Trials > 0 && !s.Launcher.HidesSlurm && slices.ContainsFunc(s.state.GetDoubts(), s.isEndedBy) {
 		return futility{"the trials may not show how the program scales" + s.unitHint() + s.flatHint(), seeOutput(s.trials...)}
 	}
 	return futility{}
+}
+
+// isEndedBy reports whether a doubt ends the study now. It waits for a trial that may end the doubt, and one that the
+// job's own size can clear waits for the study's result.
+func (s *situation) isEndedBy(d *karasuv1.Doubt) bool {
+	next := s.state.GetNext()
+	mayBeCleared := len(d.GetWithholding().GetClearingSizes()) > 0 && s.ownSize().ScaleOut > 0
+	waits := next.GetRepeat() || next.GetChecksWork() || mayBeCleared && !next.GetStop() && !next.GetExhausted()
+	return d.GetEndsStudy() && !d.GetConfirmed() && !waits
 }
 
 // unitHint is for a script with one task or one node, whose options do not show whether its program could use several.
