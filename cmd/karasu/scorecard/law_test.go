@@ -89,11 +89,11 @@ func fastSideOfStep(times runtimes) []size {
 	return nil
 }
 
-// scalesPlausibly reports whether three sizes in a row get faster by a tenth each. The times of crashes are level.
+// scalesPlausibly reports whether three sizes in a row get faster by a tenth each, and by half in all. The times of crashes are about level.
 func scalesPlausibly(times runtimes, sizes []size) bool {
 	gains := func(i int) bool { return times[sizes[i]] < 0.9*times[sizes[i-1]] }
 	for i := 2; i < len(sizes); i++ {
-		if gains(i-1) && gains(i) {
+		if gains(i-1) && gains(i) && times[sizes[0]] >= 1.5*times[sizes[i]] {
 			return true
 		}
 	}

@@ -77,13 +77,13 @@ func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide c
 	return slow, nil
 }
 
-// scalesPlausibly reports whether three sizes in a row get faster by a tenth each, or get clearly faster and then pass
-// their peak, as under a quota of cores. The times of crashes are level.
+// scalesPlausibly reports whether a curve gets clearly faster, either by a tenth on each of two sizes in a row, or up to a
+// peak, as under a quota of cores. The times of crashes are about level.
 func (c curve) scalesPlausibly() bool {
 	gains := func(i int) bool { return c.speedUp(i, i-1) < 0.9 }
 	for i := 2; i < len(c); i++ {
 		hasPeak := c.scalesUpTo(i-1) && c.speedUp(i, i-1) >= minSpeedUp
-		if gains(i-1) && gains(i) || hasPeak {
+		if gains(i-1) && gains(i) && c.scalesUpTo(i) || hasPeak {
 			return true
 		}
 	}
