@@ -23,7 +23,7 @@ from ._messages import Message
 MAX_RESPONSE_BYTES = 256 << 20
 
 # The lowest API level of a daemon that this client accepts. It equals APILevel in store/wire.
-API_LEVEL = 2
+API_LEVEL = 3
 _STATUS = "KarasuService/Status"
 
 # For responses without a Connect error body, such as a proxy's.
