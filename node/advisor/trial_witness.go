@@ -15,8 +15,8 @@ import (
 // A job that crashes early without an exit code is equally fast on every size, and so is one that merely does not
 // scale. A search with such trials therefore makes one more, on a size that tells the two apart: its witness.
 
-// noiseRatio takes the place of [doubt.EqualRatio] for other goals than the lowest cost, and for GPUs. Their doubts are
-// about the curve's shape, so a witness is needed only where too few sizes have run to show one.
+// noiseRatio takes the place of [doubt.EqualRatio] for other goals than the lowest cost, and for GPUs. Their searches
+// end among large sizes, which a sound job often finds about equally fast.
 const noiseRatio = 1.05
 
 // maxWitnessCost is how many times as much as the cheapest run a witness may cost, if the equally fast sizes are alike.
@@ -25,7 +25,7 @@ const maxWitnessCost = 10
 // runtimes summarises a search's runs for the choice of a witness.
 type runtimes struct {
 	points []model.Point
-	// checksWork is true if [doubt.OfWork] decides whether the search's result is withheld.
+	// checksWork is true if the search seeks the lowest cost, and [doubt.OfWork] can judge its runs.
 	checksWork bool
 	// areEqual is true if some size has completed, and all that have are equally fast.
 	areEqual bool
@@ -106,49 +106,26 @@ func (ev *evaluation) lacksBaselineRun(r runtimes) bool {
 func (ev *evaluation) orWitness(r runtimes) trial {
 	next, baseline := ev.trial, candidateIndex(ev.problem, ev.gate.Baseline())
 	awaitsBaseline := ev.unwitnessed && baseline >= 0 && !slices.Contains(ev.withheld, ev.gate.Baseline())
-	witness := func(candidate int, purpose string) trial {
-		reason := fmt.Sprintf("no size has been clearly faster than another, so %s shows whether %s", ev.configuration(candidate), purpose)
+	witness := func(candidate int) trial {
+		reason := fmt.Sprintf("no size has been clearly faster than another, so %s shows whether the trials have done the job's work", ev.configuration(candidate))
 		return trial{Trial: policy.Trial{Next: candidate, RunnerUp: -1, Reason: reason}, forecasts: next.forecasts, byStages: next.byStages, isWitness: true}
 	}
 	if goesOn := !next.Stop && next.Next >= 0; goesOn || len(ev.claims) > 0 {
 		if next.isWitness = goesOn && awaitsBaseline && next.Next == baseline; next.isWitness && !next.checksBaseline {
-			next.Reason = witness(baseline, "the trials have done the job's work").Reason
+			next.Reason = witness(baseline).Reason
 		}
 		return next
 	}
 	if awaitsBaseline {
-		return witness(baseline, "the trials have done the job's work")
+		return witness(baseline)
 	}
 	if !ev.capabilities().JobModel { // the papers' methods keep their own stop rules
 		return next
 	}
-	if smaller := ev.smallerWitness(r); smaller >= 0 {
-		return witness(smaller, "the job scales up to them")
-	}
 	if larger := ev.largerWitness(r); larger >= 0 {
-		return witness(larger, "the trials have done the job's work")
+		return witness(larger)
 	}
 	return next
-}
-
-// smallerWitness returns a candidate below the smallest size of a flat curve that would withhold the result, or -1.
-// The search has chosen where that curve begins, and the job may scale well up to there.
-func (ev *evaluation) smallerWitness(r runtimes) int {
-	if r.checksWork || !r.isFlat || ev.result.Incumbent < 0 {
-		return -1
-	}
-	smallest := ev.incumbentSize()
-	for _, p := range r.points {
-		if p.Configuration.MachineType == smallest.MachineType && p.Configuration.ScaleOut < smallest.ScaleOut {
-			if p.OK == 0 { // a still smaller size would not complete either
-				return -1
-			}
-			smallest = p.Configuration
-		}
-	}
-	return ev.nearestOpen(float64(smallest.ScaleOut)/doubt.WitnessGrowth, nodesOf, func(p model.Point) bool {
-		return p.Configuration.MachineType == smallest.MachineType && p.Configuration.ScaleOut < smallest.ScaleOut
-	})
 }
 
 // largerWitness returns a candidate with several times the memory of equally fast trials, or -1 if the search needs none.
