@@ -46,6 +46,11 @@ func findStep(points []model.Point, runs []model.Run, style model.Style, needsEd
 	return s
 }
 
+// StepAmong returns the step of some runs' points on one machine type, whatever doubts they raise.
+func StepAmong(points []model.Point, runs []model.Run, style model.Style) Step {
+	return findStep(points, runs, style, true)
+}
+
 // edgeAt returns a neighbouring size that took [maxUnexplained] times as long as a fast one, after allowing for any extra
 // cores of that, and the sizes on the fast side. There are none if one of them took over a third as long as the
 // neighbour, or if they scale plausibly.
@@ -62,15 +67,17 @@ func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide c
 		if at < 0 {
 			continue
 		}
+		isFarFaster := func(than int) bool { return c.speedUp(than, at) >= maxUnexplained*max(c.growth(than, at), 1) }
 		isEdge := func(neighbour int, side curve) bool {
 			isNearNeighbour := func(p model.Point) bool { return curve{c[neighbour], p}.speedUp(0, 1) < maxUnexplained }
-			isFarFaster := c.speedUp(neighbour, at) >= maxUnexplained*max(c.growth(neighbour, at), 1)
-			return isFarFaster && !slices.ContainsFunc(side, isNearNeighbour) && !side.scalesPlausibly()
+			return isFarFaster(neighbour) && !slices.ContainsFunc(side, isNearNeighbour) && !side.scalesPlausibly()
 		}
 		if at+1 < len(c) && isEdge(at+1, c[:at+1]) {
 			return c[at+1], c[:at+1]
 		}
-		if at > 0 && isEdge(at-1, c[at:]) {
+		// A neighbour that is slower than the sizes on both of its sides may have had a bad run, so the smaller one must agree.
+		hadBadRun := at > 1 && c.speedUp(at-2, at-1) < 1 && !isFarFaster(at-2)
+		if at > 0 && !hadBadRun && isEdge(at-1, c[at:]) {
 			return c[at-1], c[at:]
 		}
 	}

@@ -15,7 +15,7 @@ const testFactor = 10
 
 // SizeInProduction returns the size that some runs show their job to have. A benchmark shows none: its last row is
 // merely the one that was measured last. Runs are a history if most of them had one size, if they repeat sizes over a week,
-// or if each had a night of its own and the latest size has had several.
+// or if the latest ones repeat a size on nights of their own.
 func SizeInProduction(runs []model.Run) (_ model.Configuration, isKnown bool) {
 	completed := history.Chronological(history.Production(history.Completed(history.Wrap(runs))))
 	if len(completed) == 0 {
@@ -31,17 +31,18 @@ func SizeInProduction(runs []model.Run) (_ model.Configuration, isKnown bool) {
 		latest = history.Latest(before)
 	}
 	recurs := most > 1 && !first.Start.IsZero() && latest.Start.Sub(first.Start) >= minHistory
-	return latest.Configuration, 2*most > len(completed) || recurs || runsOn[latest.Configuration] > 1 && areNightly(completed)
+	return latest.Configuration, 2*most > len(completed) || recurs || endsWithNights(completed)
 }
 
-// areNightly reports whether some runs, oldest first, were started at least half a day apart.
-func areNightly(runs []*history.Run) bool {
-	for i := 1; i < len(runs); i++ {
-		if runs[i].Start.Sub(runs[i-1].Start) < 12*time.Hour {
-			return false
+// endsWithNights reports whether a size recurs among the latest runs that were started at least half a day apart. The runs are oldest first.
+func endsWithNights(runs []*history.Run) bool {
+	seen := map[model.Configuration]bool{}
+	for i := len(runs) - 1; i > 0 && runs[i].Start.Sub(runs[i-1].Start) >= 12*time.Hour; i-- {
+		if seen[runs[i].Configuration] = true; seen[runs[i-1].Configuration] {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // isSmallTest reports whether a run is the first on fewer cores than the one before it, and needed under a tenth of the

@@ -30,7 +30,7 @@ type RunCmd struct {
 	Command         []string            `arg:"" help:"The job's command, after --."`
 	Job             string              `help:"Name of the job." placeholder:"NAME" required:""`
 	Target          *targetFlag         `help:"Deadline, such as 30m; 0 clears it. Default: the last one given, or 1.5 times the baseline's runtime." placeholder:"TIME"`
-	Baseline        *cmdutil.ConfigFlag `help:"Size without tuning, such as 8xm5.xlarge. Default: that of spark-submit, the Slurm job or the job's latest run." placeholder:"CONFIG" xor:"baseline"`
+	Baseline        *cmdutil.ConfigFlag `help:"Size without tuning, such as 8xm5.xlarge. Default: that of spark-submit, the Slurm job or its runs in production, or else its best completed size." placeholder:"CONFIG" xor:"baseline"`
 	FirstSize       bool                `help:"Start a new job at the size that karasu recommend gives it, and keep that as its baseline. Needs --algorithm." xor:"baseline"`
 	Input           cmdutil.ByteSize    `help:"Input size of this run, such as 200GB. Default: read from the event log afterwards." placeholder:"SIZE"`
 	Scheduled       string              `help:"When this run was due to start, for backfills and replays, such as 2026-12-06T02:00Z. Default: now." placeholder:"TIME" env:"KARASU_SCHEDULED"`
@@ -128,8 +128,8 @@ func notStarted(a *cmdutil.App, job *wrapper.Job, err error, args []string) erro
 		if isInDoubt {
 			a.NoteDoubts(doubts)
 		}
-		if step := rationale.StepAgainst(doubts, nil); step != nil {
-			example, description = step.GetSlowSize(), step.GetSlowSize()
+		if size := report.SizeBeyond(rationale.StepAgainst(doubts, nil)); size != "" {
+			example, description = size, size
 		}
 		// The latest run of a job in doubt may be the false one. Without a run, any example serves.
 		if latest, _ := newjob.LatestRun(a, job.Request.GetJob()); latest != nil && !isInDoubt {
