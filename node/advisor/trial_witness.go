@@ -106,26 +106,49 @@ func (ev *evaluation) lacksBaselineRun(r runtimes) bool {
 func (ev *evaluation) orWitness(r runtimes) trial {
 	next, baseline := ev.trial, candidateIndex(ev.problem, ev.gate.Baseline())
 	awaitsBaseline := ev.unwitnessed && baseline >= 0 && !slices.Contains(ev.withheld, ev.gate.Baseline())
-	witness := func(candidate int) trial {
-		reason := fmt.Sprintf("no size has been clearly faster than another, so %s shows whether the trials have done the job's work", ev.configuration(candidate))
+	witness := func(candidate int, purpose string) trial {
+		reason := fmt.Sprintf("no size has been clearly faster than another, so %s shows whether %s", ev.configuration(candidate), purpose)
 		return trial{Trial: policy.Trial{Next: candidate, RunnerUp: -1, Reason: reason}, forecasts: next.forecasts, byStages: next.byStages, isWitness: true}
 	}
 	if goesOn := !next.Stop && next.Next >= 0; goesOn || len(ev.claims) > 0 {
 		if next.isWitness = goesOn && awaitsBaseline && next.Next == baseline; next.isWitness && !next.checksBaseline {
-			next.Reason = witness(baseline).Reason
+			next.Reason = witness(baseline, "the trials have done the job's work").Reason
 		}
 		return next
 	}
 	if awaitsBaseline {
-		return witness(baseline)
+		return witness(baseline, "the trials have done the job's work")
 	}
 	if !ev.capabilities().JobModel { // the papers' methods keep their own stop rules
 		return next
 	}
+	if smaller := ev.smallerWitness(r); smaller >= 0 {
+		return witness(smaller, "the job scales up to them")
+	}
 	if larger := ev.largerWitness(r); larger >= 0 {
-		return witness(larger)
+		return witness(larger, "the trials have done the job's work")
 	}
 	return next
+}
+
+// smallerWitness returns a candidate below the smallest size of a flat curve that would stay in doubt, or -1.
+// The search has chosen where that curve begins, and the job may scale well up to there.
+func (ev *evaluation) smallerWitness(r runtimes) int {
+	if r.checksWork || !r.isFlat || ev.result.Incumbent < 0 {
+		return -1
+	}
+	smallest := ev.incumbentSize()
+	for _, p := range r.points {
+		if p.Configuration.MachineType == smallest.MachineType && p.Configuration.ScaleOut < smallest.ScaleOut {
+			if p.OK == 0 { // a still smaller size would not complete either
+				return -1
+			}
+			smallest = p.Configuration
+		}
+	}
+	return ev.nearestOpen(float64(smallest.ScaleOut)/doubt.WitnessGrowth, nodesOf, func(p model.Point) bool {
+		return p.Configuration.MachineType == smallest.MachineType && p.Configuration.ScaleOut < smallest.ScaleOut
+	})
 }
 
 // largerWitness returns a candidate with several times the memory of equally fast trials, or -1 if the search needs none.
