@@ -88,7 +88,7 @@ func TestASingleTrialThatCrashesUnseenIsNoResult(t *testing.T) {
 		best          string
 		isInDoubt     bool
 	}{
-		"one-crash":   {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 5500, completes}, "4xm5.xlarge", true},
+		"one-crash":   {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 5500, completes}, "", true},
 		"two-crashes": {fatedRun{1, 20, crashesUnseen}, fatedRun{4, 20, crashesUnseen}, "1xm5.xlarge", true},
 		"short-job":   {fatedRun{1, 20, completes}, fatedRun{4, 9, completes}, "1xm5.xlarge", false},
 	} {

@@ -67,7 +67,7 @@ func TestAStudyMeasuresTheOwnSizeOrSaysThatItCouldNot(t *testing.T) {
 	w := newWorkplace(t, newLocalHome(t, "uni", ""), `#SBATCH --nodes=7 --ntasks-per-node=8
 echo $(((3000 + 7000 / SLURM_NNODES) * 2 / (SLURM_NNODES == 7 ? 5 : 2))) >$ELAPSED`)
 	w.types(studyOfMD+"--max-runs 3"+submitMD, "", 0, "Result: 2x", "has not measured the script's own size, 7", "its limits did not allow")
-	w.types(studyOfMD+submitMD, "", 0, "The best measured size is 7x", "keep the script's own size, 7x")
+	w.types(studyOfMD+submitMD, "", 0, "Result: 7x", "far faster than the smaller ones suggest")
 }
 
 func TestAStudyOfAScriptThatAlwaysFailsEndsOnItsOwnSize(t *testing.T) {
