@@ -74,7 +74,7 @@ var waitingJobs = []sizedJob{
 	{"table-with-a-step", crashingSeconds, []string{importsTable, runsAsAdvised}},
 	{"search-with-a-step", crashingSeconds, []string{searchesAlone, runsAsAdvised}},
 	{"slowing-table", slowingSeconds, []string{importsTable, runsAsAdvised}},
-	{"slowest-baseline", slowingSeconds, []string{searchesFastest + " --baseline 16xc5.xlarge COMMAND", runsAsAdvised}},
+	{"slowest-baseline", "1000 + 250 * $1", []string{searchesFastest + " --baseline 16xc5.xlarge COMMAND", runsAsAdvised}},
 	{"good-baseline", "1000 + 25 * $1", []string{searchesFastest + " --baseline 4xc5.xlarge COMMAND", runsAsAdvised}},
 }
 
@@ -107,6 +107,10 @@ var changedSizes = []changedSize{
 		"the variables name whole nodes",
 	},
 	{"table", "0.17.0", jobSizes{"1xc5.xlarge", noSize, false}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", false}, startsOnItsBest},
+	{"confirmed-table", "0.17.0", jobSizes{"1xc5.xlarge", noSize, true}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", true}, startsOnItsBest},
+	{"approved-table", "0.17.0", jobSizes{"1xc5.xlarge", noSize, false}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", false}, startsOnItsBest},
+	{"slowing-table", "0.17.0", jobSizes{"16xc5.xlarge", "16xc5.xlarge", true}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", true}, leavesABeatenSize},
+	{"slowest-baseline", "0.17.0", jobSizes{"16xc5.xlarge", "16xc5.xlarge", true}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", true}, leavesABeatenSize},
 	{"flat-table", "0.17.0", jobSizes{"1xc5.xlarge", "2xc5.xlarge", true}, jobSizes{"1xc5.xlarge", "1xc5.xlarge", true}, startsOnItsBest},
 	{"crashing-table", "0.17.0", jobSizes{"4xc5.xlarge", "4xc5.xlarge", true}, jobSizes{noSize, noSize, true}, getsNoneAtAStep},
 	{"crashing-search-alone", "0.17.0", jobSizes{"4xc5.xlarge", "4xc5.xlarge", true}, jobSizes{noSize, noSize, true}, getsNoneAtAStep},
