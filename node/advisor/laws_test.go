@@ -108,7 +108,8 @@ func TestAnUnfinishedRunNeverMakesItsSizeMoreAttractive(t *testing.T) {
 }
 
 // A job with runs changes its size or its machine type only to save enough, so its cost may rise by that much
-// when it no longer has to change. An answer that misses its target, or cannot check it, is not compared.
+// when it no longer has to change. An answer that misses its target, cannot check it, or was kept near the
+// evidence at the price of its confidence is not compared.
 func TestALooserTargetNeverCostsMore(t *testing.T) {
 	eachWorld(t, *worlds, allHistories, func(t *testing.T, w world) {
 		f, s := w.open(t), w.ask()
@@ -117,7 +118,8 @@ func TestALooserTargetNeverCostsMore(t *testing.T) {
 			s.TargetSeconds = target
 			r := f.recommend(t, s)
 			first := firstOf(r)
-			if first.GetProbabilityOfMeetingTarget() < r.GetConfidence() {
+			isCapped := slices.ContainsFunc(r.GetCaveats(), func(c string) bool { return strings.Contains(c, "at most twice the largest size") })
+			if first.GetProbabilityOfMeetingTarget() < r.GetConfidence() || isCapped {
 				continue
 			}
 			allowed := cheapest.GetCostUsd()
