@@ -113,7 +113,7 @@ var changeExamples = map[string]func(*changingJob){
 		j.search("--restart")
 		j.types("jobs set md --infrastructure aws-ec2 --machine-type m5.xlarge", "", 2, "--make-current")
 		j.line("jobs set md --make-current --infrastructure aws-ec2")
-		j.types(produceMD, "", 0, "md on 32xm5.xlarge")
+		j.types(produceMD, "", 0, "md on 1xm5.xlarge", "the best size on which it has completed")
 	},
 	"a stated version keeps a searched job running": func(j *changingJob) {
 		j.search("")

@@ -114,7 +114,7 @@ func TestAllCommandsLeaveASizeThatLostARun(t *testing.T) {
 		"study":       {works, "--efficiency 70% --baseline 16xm5.xlarge", true, 16},
 		"search":      {works, "--target 25m --baseline 16xm5.xlarge", true, 16},
 		"no baseline": {works, "--target 25m --min-runs 5", true, 16},
-		"doubt":       {"echo 3600 >$KARASU_RUNTIME_FILE", "--efficiency 70% --baseline 16xm5.xlarge", false, 16},
+		"doubt":       {"echo $(($1 < 4 ? 5 : 3600)) >$KARASU_RUNTIME_FILE", "--efficiency 70% --baseline 16xm5.xlarge", false, 16},
 		"undecided":   {works, "--efficiency 70% --baseline 16xm5.xlarge --max-runs 1", false, 16},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestACrashIsJudgedByTheCurve(t *testing.T) {
 		script, sizes string
 		want          int
 	}{
-		"silent crash":      {"#SBATCH --ntasks=2\n" + seconds + "echo $((n < 8 ? seconds : 970)) >$ELAPSED", "1,2,4,8 --min-runs 4", 2},
+		"silent crash":      {"#SBATCH --ntasks=2\n" + seconds + "echo $((n < 8 ? seconds : 500)) >$ELAPSED", "1,2,4,8 --min-runs 4", 2},
 		"truly superlinear": {"#SBATCH --ntasks=2\n" + seconds + "echo $((n < 8 ? seconds : 7760 / n)) >$ELAPSED", "1,2,4,8,16 --min-runs 5", 16},
 		"harmless error":    {"#SBATCH --ntasks=8\n" + seconds + "((n == 1)) || echo 'OSError: [Errno 16] busy'; echo $seconds >$ELAPSED", "1,2,4,8", 4},
 		"late crash":        {"#SBATCH --ntasks=8\n" + seconds + "((n != 4)) || echo 'OSError: [Errno 16] busy'; echo $seconds >$ELAPSED", "1,2,4,8", 2},
