@@ -69,6 +69,11 @@ func (f Facts) withholding(d Doubt) Effect {
 		return Effect{Withholds: true, FirstTrial: f.FirstTrial}
 	case !d.Kind.SuspectsEarlyCrash():
 		return Effect{Withholds: true}
+
+	// A job whose own size is as fast shows that the larger one is merely slow.
+	case f.Step.MayBeCommunication:
+		isOnSlowSide := func(c model.Configuration) bool { return c == f.Step.Slow || slices.Contains(f.Step.Trusted, c) }
+		return Effect{Withholds: true, Step: f.Step, ClearedBy: slices.DeleteFunc(slices.Clone(f.Tried), isOnSlowSide)}
 	case f.Step.Exists():
 		return Effect{Withholds: true, Step: f.Step}
 	case f.MayDependOnSize:

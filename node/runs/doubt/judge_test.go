@@ -66,6 +66,9 @@ func describe(v Verdict) string {
 		switch {
 		case e.Step.Exists():
 			text += fmt.Sprintf(", withholds all but %v for a step from %s to %s", e.Step.Trusted, e.Step.Fast, e.Step.Slow)
+			if len(e.ClearedBy) > 0 {
+				text += fmt.Sprintf(" unless the job's own size is in %v", e.ClearedBy)
+			}
 		case e.FirstTrial.Seconds > 0:
 			text += fmt.Sprintf(", withholds all, and needs %s for a target under %g s", e.FirstTrial.Largest, e.FirstTrial.Seconds)
 		case len(e.ClearedBy) > 0:

@@ -16,6 +16,8 @@ type Step struct {
 	Fast, Slow model.Configuration
 	// Trusted are the completed sizes that are not on its fast side, slowest first.
 	Trusted []model.Configuration
+	// MayBeCommunication is true if the slow size is the larger, and the gap is no more than the ratio of their nodes.
+	MayBeCommunication bool
 }
 
 // Exists reports whether there is a step.
@@ -33,6 +35,8 @@ func findStep(points []model.Point, runs []model.Run, style model.Style, needsEd
 		}
 		if len(fastSide) > 0 && !s.Exists() {
 			s.Fast, s.Slow = found.fast.Configuration, slow.Configuration
+			pair := curve{found.fast, slow}
+			s.MayBeCommunication = s.Fast.MachineType == s.Slow.MachineType && pair.speedUp(1, 0) <= pair.growth(0, 1)
 		}
 		trusted = slices.DeleteFunc(trusted, func(p model.Point) bool { return slices.Contains(fastSide, p) })
 	}
