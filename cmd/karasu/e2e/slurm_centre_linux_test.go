@@ -135,8 +135,8 @@ func TestSlurmAtACentre(t *testing.T) {
 	})
 	c.user("colliding", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --nodes=2", statesRuntime("SLURM_NNODES"), "test $SLURM_NNODES = 4")
-		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(1, "trials that share files", "but it is in doubt", "held from publication", "closing run on 2xbatch did not complete")
-		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 2xbatch")
+		u.search("--nodes 1,2,4,8 --min-runs 4 --parallel 4 "+plainStudy).ends(0, "trials that share files", "but it is in doubt", "held from publication", "closing run on 4xbatch")
+		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 4xbatch") // it has failed on its own size
 	})
 	c.user("exclusive", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH -p gpu -N1 -n2 --gres=gpu:1 --exclusive", "sleep 2")

@@ -57,9 +57,7 @@ func TestSlurmKeepsScriptsWorking(t *testing.T) {
 		u.script(wholeNodes+" --nodes=8", "echo $((560 + 40 / SLURM_NNODES + 10 * SLURM_NNODES)) >$KARASU_RUNTIME_FILE")
 		u.search("--nodes 1,2,4,8 --min-runs 4 "+plainStudy).ends(0, "sbatch --nodes 1 md.sh", "in doubt")
 		u.begin("recommend --job md --format sbatch").ends(0, "warning: The runs of md are in doubt")
-		u.getsNodes(8)
-		u.must("share", "approve", "--job", "md", "--yes")
-		u.getsNodes(1)
+		u.getsNodes(1) // its own size is no faster
 	})
 	c.user("unfinished", func(_ *testing.T, u *slurmUser) {
 		u.script(wholeNodes+" --ntasks=8", statesRuntime("SLURM_NNODES"))

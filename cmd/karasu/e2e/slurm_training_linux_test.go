@@ -47,7 +47,7 @@ func TestSlurmShortTrialsCountWork(t *testing.T) {
 		u.trainingScript(oneProcess, "step {step}", "$SLURM_GPUS_ON_NODE")
 		u.trainingStudy("").ends(0, "add --step-grows")
 		u.begin("recommend --job md --format sbatch").ends(0, "--gres=gpu:2", "the size in its script")
-		u.trainingStudy("--step-grows").ends(0, "Result: 2x", "speed-up of 2.00", "in 2 trials")
+		u.trainingStudy("--step-grows").ends(0, "Result: 2x", "speed-up of 2.00", "in 3 trials")
 	})
 	c.user("idle", func(_ *testing.T, u *slurmUser) {
 		u.shortScript("#SBATCH -p gpu --ntasks=1 --gres=gpu:1", "python3 solver.py 0.2")

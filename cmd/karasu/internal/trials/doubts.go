@@ -77,12 +77,13 @@ func (s *situation) futility() futility {
 	return futility{}
 }
 
-// isEndedBy reports whether a doubt ends the study now. It waits for a trial that may end the doubt, and one that the
-// job's own size can clear waits for the study's result.
+// isEndedBy reports whether a doubt ends the study now. One about its curve waits for a trial that may end it, and one that
+// the job's own size can clear waits for the study's result.
 func (s *situation) isEndedBy(d *karasuv1.Doubt) bool {
 	next := s.state.GetNext()
 	mayBeCleared := len(d.GetWithholding().GetClearingSizes()) > 0 && s.ownSize().ScaleOut > 0
-	waits := next.GetRepeat() || next.GetChecksWork() || mayBeCleared && !next.GetStop() && !next.GetExhausted()
+	mayEnd := next.GetRepeat() || next.GetChecksWork() || mayBeCleared && !next.GetStop() && !next.GetExhausted()
+	waits := mayEnd && doubt.Kind(d.GetKind()).SuspectsEarlyCrash()
 	return d.GetEndsStudy() && !d.GetConfirmed() && !waits
 }
 
