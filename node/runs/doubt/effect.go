@@ -86,8 +86,8 @@ func (f Facts) withholding(d Doubt) Effect {
 	return Effect{}
 }
 
-// heavyTrial describes the earliest completed trial among some runs. It is zero unless that was a whole run, and
-// slower than all those on the largest size.
+// heavyTrial describes the earliest completed trial among some runs. It is zero if that was no whole run, or if the
+// largest size is no remedy, because it was clearly slower than any run on the first one.
 func heavyTrial(runs []model.Run, nodeOf func(string) model.Resources) HeavyTrial {
 	completed := slices.DeleteFunc(slices.Clone(runs), func(r model.Run) bool { return r.Outcome != model.OK || !r.Trial })
 	if len(completed) == 0 {
@@ -100,7 +100,10 @@ func heavyTrial(runs []model.Run, nodeOf func(string) model.Resources) HeavyTria
 	largest := slices.MaxFunc(completed, func(a, b model.Run) int {
 		return cmp.Or(cmp.Compare(coresOf(a), coresOf(b)), cmp.Compare(a.RuntimeSeconds, b.RuntimeSeconds))
 	})
-	if first.Timing == model.TimingExtrapolated || largest.RuntimeSeconds >= first.RuntimeSeconds {
+	beatsLargest := func(r model.Run) bool {
+		return r.Configuration == first.Configuration && aboutAsFast*r.RuntimeSeconds < largest.RuntimeSeconds
+	}
+	if first.Timing == model.TimingExtrapolated || largest.Configuration == first.Configuration || slices.ContainsFunc(completed, beatsLargest) {
 		return HeavyTrial{}
 	}
 	return HeavyTrial{Size: first.Configuration, Seconds: first.RuntimeSeconds, Largest: largest.Configuration}
