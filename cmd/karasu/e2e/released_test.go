@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -93,7 +94,8 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 	switch w := want.(type) {
 	case map[string]any:
 		for key, v := range w {
-			if key == "exempt_sizes" { // up to 0.16.0; the changelog names its successors
+			// The changelog names the successor of these keys of a doubt.
+			if slices.Contains([]string{"exempt_sizes", "tried_sizes", "scales_up_to_fast_size"}, key) || key == "work" && w["finding"] != nil {
 				continue
 			}
 			wasLeftEmpty := key == "stop_reason" && v == "" && strings.Contains(path, "search list") // up to 0.15.0
