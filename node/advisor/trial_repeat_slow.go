@@ -22,7 +22,7 @@ func (ev *evaluation) repeatOfSlowTrial() (_ policy.Trial, isNeeded bool) {
 	if !found && ev.goal.IsStudy() {
 		size, found = ev.loneSlowSize()
 	}
-	// The gate's forecast of a time limit rests on the slow trial itself, so only a closed size prevents the repeat.
+	// The gate's forecast of a time limit is based on the slow trial itself, so only a closed size prevents the repeat.
 	if !found || ev.runsOn(size) != 1 || slices.Contains(ev.gate.Closed(), size) {
 		return policy.Trial{}, false
 	}

@@ -50,7 +50,8 @@ func (l *ledger) addFirstSizes(ctx context.Context, r *karasuv1.BeginRunRequest,
 	// A log shows the job at work, whereas a benchmark's last row was merely measured last. In doubt, either may be the false one.
 	latest := l.latest()
 	endsWithLog := latest != nil && latest.Origin != ""
-	if isHistory || !inDoubt && !f.Present.IsInterim && (suggested == nil || endsWithLog) {
+	trustsLatestRun, prefersLatestRun := !inDoubt && !f.Present.IsInterim, suggested == nil || endsWithLog
+	if isHistory || trustsLatestRun && prefersLatestRun {
 		f.Imported, err = l.importedSize(ctx, r)
 	}
 	return err

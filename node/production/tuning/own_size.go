@@ -58,9 +58,14 @@ func (l *ledger) addSlowdown(answer *karasuv1.BeginRunResponse, j *sizing.Assess
 
 // medianSeconds is 0 unless a whole run has completed on a size.
 func (l *ledger) medianSeconds(size model.Configuration) float64 {
+	return l.medianAmong(size, func(run *model.Run) bool { return !run.Workload.IsPerStep() })
+}
+
+// medianAmong returns the median runtime of some of the runs that have completed on a size, or 0.
+func (l *ledger) medianAmong(size model.Configuration, counts func(*model.Run) bool) float64 {
 	var seconds []float64
 	for _, run := range l.comparableRuns() {
-		if run.Configuration == size && run.Outcome == model.OK && !run.Workload.IsPerStep() {
+		if run.Configuration == size && run.Outcome == model.OK && counts(&run) {
 			seconds = append(seconds, run.RuntimeSeconds)
 		}
 	}

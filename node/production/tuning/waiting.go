@@ -7,7 +7,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/job"
-	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/advisor/choice"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -51,16 +50,7 @@ func (l *ledger) smallestCompleted(size model.Configuration) model.Configuration
 
 // comparedSeconds returns the median runtime on a size, or 0. It prefers trials and imported runs, since production may have another input.
 func (l *ledger) comparedSeconds(size model.Configuration) float64 {
-	var seconds []float64
-	for _, run := range l.comparableRuns() {
-		if run.Configuration == size && run.Outcome == model.OK && !job.IsProduction(run.Origin) {
-			seconds = append(seconds, run.RuntimeSeconds)
-		}
-	}
-	if len(seconds) == 0 {
-		return l.medianSeconds(size)
-	}
-	return stats.Median(seconds)
+	return cmp.Or(l.medianAmong(size, func(run *model.Run) bool { return !job.IsProduction(run.Origin) }), l.medianSeconds(size))
 }
 
 // rateOf returns the price of a size, or else its cores.

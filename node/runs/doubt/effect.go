@@ -44,7 +44,7 @@ type Facts struct {
 // MaxFutileTrials is the number of trials within which a study must begin to show how its program scales.
 const MaxFutileTrials = 3
 
-// EffectOf also applies to a doubt that an earlier release has raised.
+// EffectOf returns what a doubt does, whether these runs have raised it or it was stored.
 func (f Facts) EffectOf(d Doubt) Effect {
 	e := f.withholding(d)
 	isRough := d.Reason() == model.DoubtDrift || d.Reason() == model.DoubtUnseenWorkers // the curve is still worth its few minutes

@@ -80,7 +80,7 @@ func (e Evidence) facts(main []model.Run, contradicting *model.Run) (f Facts) {
 		return f
 	}
 	// Several machine types have no neighbouring sizes, so their cores decide. Those of machines with GPUs say little, unless a trial
-	// is implausible anyway. Advice from Spark's logs rests on their tasks, and stays cautious about any size that is too fast.
+	// is implausible anyway. Advice from Spark's logs is based on their tasks, and stays cautious about any size that is too fast.
 	hasSeveralTypes := slices.ContainsFunc(points, func(p model.Point) bool { return p.Configuration.MachineType != points[0].Configuration.MachineType })
 	comparesTypes := hasSeveralTypes && (!f.MayDependOnSize || contradicting != nil)
 	hasSparkLogs := slices.ContainsFunc(main, func(r model.Run) bool { return r.Workload.Framework == "spark" && r.Origin != "" && !r.Trial })

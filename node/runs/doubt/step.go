@@ -94,7 +94,7 @@ func (c curve) scalesPlausibly() bool {
 	gains := func(i int) bool { return c.speedUp(i, i-1) < 0.9 }
 	for i := 2; i < len(c); i++ {
 		hasPeak := c.scalesUpTo(i-1) && c.speedUp(i, i-1) >= minSpeedUp
-		if gains(i-1) && gains(i) && c.scalesUpTo(i) || hasPeak {
+		if gainsSteadily := gains(i-1) && gains(i) && c.scalesUpTo(i); gainsSteadily || hasPeak {
 			return true
 		}
 	}

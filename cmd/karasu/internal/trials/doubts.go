@@ -82,8 +82,8 @@ func (s *situation) futility() futility {
 func (s *situation) isEndedBy(d *karasuv1.Doubt) bool {
 	next := s.state.GetNext()
 	mayBeCleared := len(d.GetWithholding().GetClearingSizes()) > 0 && s.ownSize().ScaleOut > 0
-	mayEnd := next.GetRepeat() || next.GetChecksWork() || mayBeCleared && !next.GetStop() && !next.GetExhausted()
-	waits := mayEnd && doubt.Kind(d.GetKind()).SuspectsEarlyCrash()
+	checksCurve, goesOn := next.GetRepeat() || next.GetChecksWork(), !next.GetStop() && !next.GetExhausted()
+	waits := (checksCurve || mayBeCleared && goesOn) && doubt.Kind(d.GetKind()).SuspectsEarlyCrash()
 	return d.GetEndsStudy() && !d.GetConfirmed() && !waits
 }
 
