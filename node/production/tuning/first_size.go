@@ -6,6 +6,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/handover"
+	"github.com/karasu-project/karasu/node/runs/doubt"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -44,7 +45,7 @@ func (l *ledger) addFirstSizes(ctx context.Context, r *karasuv1.BeginRunRequest,
 		if interim.Size == nil || canApply(r, interim.Size) {
 			f.Interim = interim
 		}
-	case f.Search == nil && !stays:
+	case f.Search == nil && !stays && !l.mayHideCrash(doubts, suggested):
 		f.BestCompleted = suggested
 	}
 	// A log shows the job at work, whereas a benchmark's last row was merely measured last. In doubt, either may be the false one.
@@ -55,6 +56,14 @@ func (l *ledger) addFirstSizes(ctx context.Context, r *karasuv1.BeginRunRequest,
 		f.Imported, err = l.importedSize(ctx, r)
 	}
 	return err
+}
+
+// mayHideCrash reports whether a job without a framework is far too fast on a size, and no doubt has put that to its user.
+// Its curve then passes for a memory cliff, which is only a guess about an unknown program.
+func (l *ledger) mayHideCrash(doubts []*karasuv1.Doubt, size *karasuv1.Configuration) bool {
+	w, _ := l.workload()
+	hasStep := func(d *karasuv1.Doubt) bool { return d.GetWithholding().GetStep() != nil }
+	return w.Framework == model.Unlabelled && !slices.ContainsFunc(doubts, hasStep) && doubt.MayBeCrash(jobs.Configuration(size), l.comparableRuns())
 }
 
 // bestCompleted returns the first of a ranking of the sizes on which the job has completed, or nil if the request's command cannot apply them.

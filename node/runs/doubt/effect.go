@@ -72,8 +72,7 @@ func (f Facts) withholding(d Doubt) Effect {
 
 	// A job whose own size is as fast shows that the larger one is merely slow.
 	case f.Step.MayBeCommunication:
-		isOnSlowSide := func(c model.Configuration) bool { return c == f.Step.Slow || slices.Contains(f.Step.Trusted, c) }
-		return Effect{Withholds: true, Step: f.Step, ClearedBy: slices.DeleteFunc(slices.Clone(f.Tried), isOnSlowSide)}
+		return Effect{Withholds: true, Step: f.Step, ClearedBy: f.Step.Suspects}
 	case f.Step.Exists():
 		return Effect{Withholds: true, Step: f.Step}
 	case f.MayDependOnSize:

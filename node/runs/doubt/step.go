@@ -14,8 +14,8 @@ import (
 type Step struct {
 	// Fast and Slow are the sizes on its two sides.
 	Fast, Slow model.Configuration
-	// Trusted are the completed sizes that are not on its fast side, slowest first.
-	Trusted []model.Configuration
+	// Suspects are the completed sizes on its fast side, and Trusted the others, slowest first.
+	Suspects, Trusted []model.Configuration
 	// MayBeCommunication is true if the slow size is the larger, and the gap is no more than the ratio of their nodes.
 	MayBeCommunication bool
 }
@@ -43,6 +43,11 @@ func findStep(points []model.Point, runs []model.Run, style model.Style, needsEd
 	if !s.Exists() {
 		return s
 	}
+	for _, p := range completedOf(timed) {
+		if !slices.Contains(trusted, p) {
+			s.Suspects = append(s.Suspects, p.Configuration)
+		}
+	}
 	slices.SortStableFunc(trusted, func(a, b model.Point) int { return cmp.Compare(b.LogRuntime, a.LogRuntime) })
 	for _, p := range trusted {
 		s.Trusted = append(s.Trusted, p.Configuration)
@@ -53,6 +58,12 @@ func findStep(points []model.Point, runs []model.Run, style model.Style, needsEd
 // StepAmong returns the step of some runs' points on one machine type, whatever doubts they raise.
 func StepAmong(points []model.Point, runs []model.Run, style model.Style) Step {
 	return findStep(points, runs, style, true)
+}
+
+// MayBeCrash reports whether a size would be on the fast side of a step if its job could have no memory cliff.
+func MayBeCrash(size model.Configuration, runs []model.Run) bool {
+	e := Evidence{NodeOf: func(string) model.Resources { return model.Resources{} }}
+	return slices.Contains(StepAmong(e.measuredPoints(runs), runs, model.ComputeBound).Suspects, size)
 }
 
 // edgeAt returns a neighbouring size that took [maxUnexplained] times as long as a fast one, after allowing for any extra
