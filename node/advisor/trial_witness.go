@@ -34,29 +34,20 @@ type runtimes struct {
 }
 
 func (ev *evaluation) runtimes() (r runtimes) {
-	completed, stopped := map[model.Configuration][]float64{}, map[model.Configuration][]float64{}
+	seconds := map[model.Configuration]map[model.Outcome][]float64{}
 	for _, o := range ev.job.Observations() {
-		if !slices.ContainsFunc(r.points, func(p model.Point) bool { return p.Configuration == o.Configuration }) {
+		if seconds[o.Configuration] == nil {
+			seconds[o.Configuration] = map[model.Outcome][]float64{}
 			r.points = append(r.points, model.Point{Configuration: o.Configuration, Resources: o.Resources})
 		}
-		switch o.Outcome {
-		case model.OK:
-			completed[o.Configuration] = append(completed[o.Configuration], o.RuntimeSeconds)
-		case model.Timeout:
-			stopped[o.Configuration] = append(stopped[o.Configuration], o.RuntimeSeconds)
-		default:
-		}
+		seconds[o.Configuration][o.Outcome] = append(seconds[o.Configuration][o.Outcome], o.RuntimeSeconds)
 	}
-	if isExplained := ev.fixedBusyCores() > 0; isExplained || len(completed) == 0 {
+	for i, p := range r.points {
+		r.points[i] = doubt.PointOf(p.Configuration, p.Resources, seconds[p.Configuration])
+	}
+	hasCompleted := slices.ContainsFunc(r.points, func(p model.Point) bool { return p.OK > 0 })
+	if isExplained := ev.fixedBusyCores() > 0; isExplained || !hasCompleted {
 		return runtimes{}
-	}
-	for i := range r.points {
-		p := &r.points[i]
-		if p.OK, p.Timeout = len(completed[p.Configuration]), len(stopped[p.Configuration]); p.Observed() {
-			p.LogRuntime = math.Log(model.TypicalRuntime(completed[p.Configuration], stopped[p.Configuration]))
-		} else {
-			p.Failed = 1
-		}
 	}
 	work, ofWork := doubt.OfWork(r.points, ev.counted, ev.problem.Style)
 	r.checksWork = work != nil && !ev.goal.IsStudy() && slices.Contains([]string{"", "cost", "core-hours"}, ev.settings.GetObjective())

@@ -112,7 +112,7 @@ func (c Checker) check(ctx context.Context, counted []model.Run, slow ...doubt.S
 			node, _, _ := c.lookup(counted[0].Workload.Infrastructure, machineType)
 			return node
 		},
-		IsHistory:   isImportedHistory(main),
+		IsHistory:   func() bool { return isImportedHistory(main) },
 		IsOversized: func() bool { return c.isOversized(ctx, main) },
 	}
 	if doubt.HasSeveralSizes(main) {

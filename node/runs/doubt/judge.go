@@ -17,8 +17,8 @@ type Evidence struct {
 	// of the job's model, which also has the sizes that a summary leaves out. Both are nil for a single size.
 	Summarised, Fitted []model.Point
 	Style              model.Style
-	// IsHistory is true if imported runs show the job at work in production, and not a benchmark.
-	IsHistory bool
+	// IsHistory reports whether imported runs show the job at work in production, and not a benchmark.
+	IsHistory func() bool
 	// NodeOf returns the resources of a machine type, which are zero if it is unknown.
 	NodeOf func(machineType string) model.Resources
 	// IsOversized reports whether the log of the largest size shows idle task slots. Few curves need that log to be read.
@@ -75,7 +75,7 @@ func (e Evidence) facts(main []model.Run, contradicting *model.Run) (f Facts) {
 		points = e.measuredPoints(append(slices.Clip(main), *contradicting))
 	}
 	f.MayDependOnSize = MayDependOnSize(main) || slices.ContainsFunc(points, isAccelerated)
-	f.MayAllHaveCrashed = (AreTooShort(main) || Spread(points) <= EqualRatio) && !e.IsHistory
+	f.MayAllHaveCrashed = (AreTooShort(main) || Spread(points) <= EqualRatio) && !e.IsHistory()
 	if AreTooShort(all) {
 		return f
 	}
@@ -97,13 +97,23 @@ func (e Evidence) measuredPoints(runs []model.Run) (points []model.Point) {
 				seconds[r.Outcome] = append(seconds[r.Outcome], r.RuntimeSeconds)
 			}
 		}
-		completed, stopped := seconds[model.OK], seconds[model.Timeout]
-		if p := (model.Point{Configuration: size, Resources: e.NodeOf(size.MachineType), OK: len(completed), Timeout: len(stopped)}); p.Observed() {
-			p.LogRuntime = math.Log(model.TypicalRuntime(completed, stopped))
+		if p := PointOf(size, e.NodeOf(size.MachineType), seconds); p.Observed() {
 			points = append(points, p)
 		}
 	}
 	return points
+}
+
+// PointOf summarises the runtimes on a size, which are listed by outcome. A size without a completed or stopped run has failed.
+func PointOf(size model.Configuration, node model.Resources, seconds map[model.Outcome][]float64) model.Point {
+	completed, stopped := seconds[model.OK], seconds[model.Timeout]
+	p := model.Point{Configuration: size, Resources: node, OK: len(completed), Timeout: len(stopped)}
+	if p.Observed() {
+		p.LogRuntime = math.Log(model.TypicalRuntime(completed, stopped))
+	} else {
+		p.Failed = 1
+	}
+	return p
 }
 
 // HasSeveralSizes reports whether some runs make a curve.

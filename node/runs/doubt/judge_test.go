@@ -18,7 +18,7 @@ import (
 func evidenceOf(t interface{ Fatal(...any) }, line string) Evidence {
 	words := strings.Fields(line)
 	e := Evidence{
-		Style: model.ComputeBound, IsHistory: words[0] == "history", IsOversized: func() bool { return false },
+		Style: model.ComputeBound, IsHistory: func() bool { return words[0] == "history" }, IsOversized: func() bool { return false },
 		NodeOf: func(string) model.Resources { return model.Resources{VCPUs: 1, MemoryGiB: 4} },
 	}
 	if words[1] == "spark" {
