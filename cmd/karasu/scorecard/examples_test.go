@@ -65,6 +65,7 @@ func exampleSearches() []searchJob {
 	for count := 2; count <= 32; count++ {
 		onManySizes[size{count: count}] = 600 + 150_000/float64(count)
 	}
+	peaksEarly := onCounts(seconds{1: 3200, 2: 2250, 3: 2200, 4: 2200, 6: 2500, 8: 2800, 12: 3800, 16: 4700, 24: 4800, 32: 4900})
 	crashing := soundJob("study crashes", "rank", amdahl(20, 360, 16)).
 		breaking([]size{{count: 1}, {count: 2}}, func(s size) ending { return ending{seconds: float64(8 - s.count)} })
 	return []searchJob{
@@ -76,6 +77,7 @@ func exampleSearches() []searchJob {
 		search(slowTrial(2)(soundJob("slow second trial", "rank", amdahl(600, 40_000, 16))), study, 0),
 		search(crashing, study, 4),
 		search(timeoutAfter(7200)(soundJob("own timeout", "node", onManySizes)), goal{aim: cheapest}, 0),
+		search(timeoutAfter(3000)(soundJob("early peak", "node", peaksEarly)), goal{aim: cheapest}, 0),
 		search(hang(soundJob("study hangs", "node", amdahl(60, 2400, 32))), study, 0),
 	}
 }
