@@ -70,14 +70,8 @@ func MayBeCrash(size model.Configuration, runs []model.Run) bool {
 // cores of that, and the sizes on the fast side. There are none if one of them took over a third as long as the
 // neighbour, or if they scale plausibly.
 func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide curve) {
-	// A stopped run may have hung, so it counts only if no size beyond it has completed.
-	mayHaveHung := func(stopped model.Point) bool {
-		return stopped.OK == 0 && slices.ContainsFunc(timed, func(p model.Point) bool {
-			at, beyond := stopped.Configuration.ScaleOut, p.Configuration.ScaleOut
-			return p.OK > 0 && p.Configuration.MachineType == stopped.Configuration.MachineType && (beyond > at) == (at > fast.Configuration.ScaleOut)
-		})
-	}
-	for _, c := range curvesOf(slices.DeleteFunc(slices.Clone(timed), mayHaveHung)) {
+	hasHung := func(p model.Point) bool { return p.OK == 0 && seemsToHaveHung(p.Configuration, fast.Configuration, timed) }
+	for _, c := range curvesOf(slices.DeleteFunc(slices.Clone(timed), hasHung)) {
 		at := slices.Index(c, fast)
 		if at < 0 {
 			continue
@@ -97,6 +91,20 @@ func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide c
 		}
 	}
 	return slow, nil
+}
+
+// seemsToHaveHung reports whether the completed sizes outweigh one whose runs were all stopped. That one has no runtime, so
+// it says nothing against a fast size if the job has completed beyond it, or if the completed sizes scale, as crashes do not.
+func seemsToHaveHung(stopped, fast model.Configuration, timed []model.Point) bool {
+	for _, c := range curvesOf(completedOf(timed)) {
+		isBeyond := func(p model.Point) bool {
+			return (p.Configuration.ScaleOut > stopped.ScaleOut) == (stopped.ScaleOut > fast.ScaleOut)
+		}
+		if c[0].Configuration.MachineType == stopped.MachineType {
+			return slices.ContainsFunc(c, isBeyond) || c.scalesUpTo(len(c)-1)
+		}
+	}
+	return false
 }
 
 // scalesPlausibly reports whether a curve gets clearly faster, either by a tenth on each of two sizes in a row, or up to a

@@ -140,7 +140,7 @@ func describePayoff(out conclusion, amount func(float64) string) string {
 	case out.PayoffRuns == nil && b.MissedLimits:
 		return against + ", the best size saves nothing, but meets the limits that this size missed."
 	case saving < 0 && !b.Measured:
-		return against + ", the best size may be worse. No trial has completed on that baseline."
+		return against + ", the best size may cost more. No trial has completed on that baseline."
 	case out.PayoffRuns == nil && saving > 0 && !b.Measured:
 		return against + ", the best size saves nothing beyond the uncertainty of that prediction."
 	case out.PayoffRuns == nil && saving > 0:
