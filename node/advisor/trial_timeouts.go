@@ -22,7 +22,8 @@ func (t *evidence) exceedsOwnLimit(seconds float64) bool {
 }
 
 // orBetweenTimeouts returns a trial in the middle of the widest gap between the sizes of a job that has always reached its
-// own time limit, if the search has skipped too much or would give up. Otherwise it returns the advised trial.
+// own time limit, if the search has skipped too much or would give up. The sizes below all of them count only in the second
+// case, since most jobs are slower there. Otherwise it returns the advised trial.
 func (t *evidence) orBetweenTimeouts(advised policy.Trial, p *search.Problem) policy.Trial {
 	if t.advising() || !t.capabilities().JobModel || len(t.claims) > 0 || !t.neverCompleted() || t.gate.OwnLimitSeconds() == 0 {
 		return advised
@@ -30,28 +31,30 @@ func (t *evidence) orBetweenTimeouts(advised policy.Trial, p *search.Problem) po
 	next, farthest, attempted := advised, 0.0, t.job.AttemptedSizes()
 	for _, i := range t.openTrials(p) {
 		size := p.Candidates[i].Configuration
-		below, above, isInGap := neighboursAmong(attempted, size)
-		if isDue := above.ScaleOut > widestSkip*below.ScaleOut || advised.Stop; !isInGap || !isDue {
+		below, above := neighboursAmong(attempted, size)
+		wasSkipped := below > 0 && above > widestSkip*below
+		if !wasSkipped && !advised.Stop {
 			continue
 		}
-		if distance := min(float64(size.ScaleOut)/float64(below.ScaleOut), float64(above.ScaleOut)/float64(size.ScaleOut)); distance > farthest {
-			reason := fmt.Sprintf("neither %s nor %s has completed, but the job may be fastest between them", below, above)
+		count := float64(size.ScaleOut)
+		if distance := min(count/float64(max(below, 1)), float64(above)/count); distance > farthest {
+			reason := fmt.Sprintf("no size has completed, but the job may be faster on %s than on larger ones", size)
 			next, farthest = policy.Trial{Next: i, RunnerUp: -1, Reason: reason}, distance
 		}
 	}
 	return next
 }
 
-// neighboursAmong returns the nearest smaller and larger ones of some sizes on the machine type of another.
-func neighboursAmong(sizes []model.Configuration, of model.Configuration) (below, above model.Configuration, hasBoth bool) {
+// neighboursAmong returns the nearest smaller and larger scale-outs of some sizes on the machine type of another. Each may be 0.
+func neighboursAmong(sizes []model.Configuration, of model.Configuration) (below, above int) {
 	for _, c := range sizes {
 		switch {
 		case c.MachineType != of.MachineType:
-		case c.ScaleOut < of.ScaleOut && c.ScaleOut > below.ScaleOut:
-			below = c
-		case c.ScaleOut > of.ScaleOut && (above.ScaleOut == 0 || c.ScaleOut < above.ScaleOut):
-			above = c
+		case c.ScaleOut < of.ScaleOut:
+			below = max(below, c.ScaleOut)
+		case above == 0 || c.ScaleOut < above:
+			above = c.ScaleOut
 		}
 	}
-	return below, above, below.ScaleOut > 0 && above.ScaleOut > 0
+	return below, above
 }
