@@ -209,7 +209,7 @@ lightning:
 .PHONY: huggingface
 HUGGINGFACE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/karasu/huggingface-python3.14
 huggingface: build
-	test -x $(HUGGINGFACE)/bin/python || micromamba create -qy -p $(HUGGINGFACE) -c conda-forge python=3.14 pytorch-cpu transformers accelerate
+	test -x $(HUGGINGFACE)/bin/python || micromamba create -qy -p $(HUGGINGFACE) -c conda-forge python=3.14 pytorch-cpu transformers accelerate datasets
 	PYTHONPATH=$(CURDIR)/scripts/python unshare -rn sh -c 'ip link set lo up && $(HUGGINGFACE)/bin/python -B scripts/python/examples/huggingface_check.py --karasu bin/karasu'
 	PYTHONPATH=$(CURDIR)/scripts/python GLOO_SOCKET_IFNAME=lo unshare -rn sh -c 'ip link set lo up && $(HUGGINGFACE)/bin/python -B -m torch.distributed.run --nproc-per-node 2 --master-addr 127.0.0.1 scripts/python/examples/huggingface_batches.py'
 

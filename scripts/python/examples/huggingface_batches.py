@@ -1,4 +1,4 @@
-"""Check that the reported batch is the number of samples in a step, for each kind of loader.
+"""Check that the reported batch is the number of samples in a step, for each loader and mesh.
 
 usage: torchrun --nproc-per-node 2 --master-addr 127.0.0.1 huggingface_batches.py
 """
@@ -6,16 +6,20 @@ usage: torchrun --nproc-per-node 2 --master-addr 127.0.0.1 huggingface_batches.p
 import sys
 import tempfile
 from collections.abc import Iterator
+from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
 
+import datasets
 import torch
 import transformers
+from accelerate.data_loader import prepare_data_loader
+from torch.distributed.device_mesh import init_device_mesh
 
 from karasu.huggingface import KarasuCallback
 
 STEPS = 4
-SAMPLES = [{"input_ids": torch.ones(3)}] * 512
+SAMPLES = [{"input_ids": torch.full((3,), float(number))} for number in range(512)]
 
 
 class Counter(torch.nn.Module):  # type: ignore[misc]
@@ -66,6 +70,29 @@ def agrees(dataset: Any, **options: Any) -> bool:
     return consumed == reported
 
 
+def agrees_on_mesh(dimension: str, dataset: Any, *, dispatch: bool) -> bool:
+    """Count the different samples that the processes get. A CPU cannot train on such a mesh."""
+    args = transformers.TrainingArguments("unused", use_cpu=True, ddp_backend="gloo")
+    loader = prepare_data_loader(
+        torch.utils.data.DataLoader(dataset, batch_size=6),
+        device=args.device,
+        put_on_device=True,
+        dispatch_batches=dispatch,
+        torch_device_mesh=init_device_mesh("cpu", (2,), mesh_dim_names=(dimension,)),
+    )
+    batches: list[Any] = [None, None]
+    torch.distributed.all_gather_object(batches, next(iter(loader))["input_ids"][:, 0].tolist())
+    if args.process_index > 0:
+        return True
+    client, state = Mock(), SimpleNamespace(is_world_process_zero=True, max_steps=STEPS)
+    callback = KarasuCallback("counter", client=client)
+    callback.on_train_begin(args, state, model=Counter(), train_dataloader=loader)
+    consumed = len({*batches[0], *batches[1]})
+    reported = client.training.call_args.kwargs["global_batch"]
+    print(f"{dimension} {type(dataset).__name__} {dispatch=}: {consumed=}, {reported=}")
+    return bool(consumed == reported)
+
+
 if __name__ == "__main__":
     results = [
         agrees(dataset, accelerator_config={"dispatch_batches": dispatch, "split_batches": split})
@@ -77,4 +104,14 @@ if __name__ == "__main__":
     results.append(
         agrees(SAMPLES, train_sampling_strategy="batch_rebalance", accelerator_config=uneven)
     )
+    stream = datasets.Dataset.from_list(SAMPLES).to_iterable_dataset(num_shards=8)
+    results.append(
+        agrees(stream.with_format("torch"), accelerator_config={"dispatch_batches": False})
+    )
+    results += [
+        agrees_on_mesh(dimension, dataset, dispatch=dispatch)
+        for dimension in ("dp_shard", "tp", "cp")
+        for dataset in (SAMPLES, Streamed())
+        for dispatch in (False, True)
+    ]
     sys.exit(0 if all(results) else 1)

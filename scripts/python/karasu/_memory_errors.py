@@ -9,6 +9,12 @@ MAX_CAUSES = 10
 ALLOCATION_FAILURES = ("out of memory", "alloc_failed")
 
 
+def _may_be_from_allocator(error: BaseException) -> bool:
+    """JAX raises a ValueError with XLA's status in every call of a function but the first."""
+    is_from_xla = isinstance(error, ValueError) and str(error).startswith("RESOURCE_EXHAUSTED")
+    return is_from_xla or isinstance(error, RuntimeError)
+
+
 def memory_event(error: BaseException | None, *, has_gpus: bool) -> str | None:
     """Return the daemon's event for an error: "gpu-oom", "oom", or None if memory sufficed."""
     for _ in range(MAX_CAUSES):
@@ -17,7 +23,7 @@ def memory_event(error: BaseException | None, *, has_gpus: bool) -> str | None:
         # PyTorch and CuPy use this name only for a device. CuPy's class is a MemoryError.
         if type(error).__name__ == "OutOfMemoryError":
             return "gpu-oom"
-        text = str(error).lower() if isinstance(error, RuntimeError) else ""
+        text = str(error).lower() if _may_be_from_allocator(error) else ""
         if isinstance(error, MemoryError) or "defaultcpuallocator" in text:
             return "oom"
         if any(words in text for words in ALLOCATION_FAILURES):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from typing import Any
 
+from accelerate.state import AcceleratorState
 from transformers import TrainerCallback, TrainerState, TrainingArguments
 
 from ._errors import tolerate
@@ -83,9 +84,20 @@ def _samples_per_pass(args: TrainingArguments, loader: Any) -> int:
     for shard in wrapped:
         if hasattr(shard, "num_processes") and (batch := getattr(shard, "batch_size", None)):
             return int(batch * (1 if shard.split_batches else shard.num_processes))
-    # batch_rebalance has batches of varying size, whose mean is that of the arguments.
-    batch = getattr(sampler, "batch_size", None) or args.train_batch_size
-    return int(batch * (1 if getattr(loader, "split_batches", False) else args.world_size))
+    if not (batch := getattr(sampler, "batch_size", None)):
+        # batch_rebalance has batches of varying size, whose mean is that of the arguments.
+        return int(args.train_batch_size * args.world_size)
+    return int(batch * _different_batches(args, loader))
+
+
+def _different_batches(args: TrainingArguments, loader: Any) -> int:
+    """Return how many batches a pass takes from a loader that Accelerate has not wrapped."""
+    if hasattr(loader, "submesh_tp"):  # The first process dispatches the batches.
+        return 1 if loader.split_batches or loader.submesh_tp else int(args.world_size)
+    if hasattr(loader.dataset, "n_shards"):  # A stream of the datasets library shards itself.
+        config = getattr(AcceleratorState(), "parallelism_config", None)
+        return int(args.world_size // (config.non_data_parallel_size if config else 1))
+    return 1  # All processes hold parts of one replica, as in tensor or context parallelism.
 
 
 def _is_sharded(args: TrainingArguments) -> bool:

@@ -19,6 +19,8 @@ JAX = "RESOURCE_EXHAUSTED: Out of memory while trying to allocate 6291456 bytes.
         ("JaxRuntimeError", RuntimeError, JAX, False, "oom"),
         ("RuntimeError", RuntimeError, "DefaultCPUAllocator: out of memory", True, "oom"),
         ("MemoryError", MemoryError, "", True, "oom"),
+        ("ValueError", ValueError, JAX, True, "gpu-oom"),
+        ("ValueError", ValueError, "RESOURCE_EXHAUSTED: No space left on device", True, None),
         ("ValueError", ValueError, "out of memory", True, None),
     ],
 )
