@@ -38,7 +38,7 @@ type stepEndings struct {
 	// endings has what the steps show of each job that has an unsuccessful one, by its place. changed counts the new states.
 	endings map[int]model.StepEnding
 	changed int
-	// peaks has the highest [plan.peakOfStep] of each job that has one.
+	// peaks has the [stepEndings.peakOfJob] of each job that has one.
 	peaks map[int]float64
 }
 
@@ -80,7 +80,7 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	if isStep || !mayTakeEnding {
 		return
 	}
-	var launched [][]string
+	var steps, launched [][]string
 	for size := 0; size < maxBytes; {
 		row := s.read()
 		s.ahead = append(s.ahead, row)
@@ -89,9 +89,7 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 		if !isItsStep {
 			break
 		}
-		if peak := s.plan.peakOfStep(row.record); peak > s.peaks[job.place] {
-			s.peaks[job.place] = peak
-		}
+		steps = append(steps, row.record)
 		// The step extern holds what others have started on the job's nodes, so it can only explain a failure.
 		isExternOfCompletedJob := step == "extern" && own == "COMPLETED"
 		switch {
@@ -100,6 +98,9 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 		case !isExternOfCompletedJob:
 			rank = max(rank, slices.Index(endingsByPrecedence, value(row.record, s.stateAt)))
 		}
+	}
+	if peak := s.peakOfJob(steps, launched); peak > 0 {
+		s.peaks[job.place] = peak
 	}
 	ending, launchedRank := s.endingOfLaunched(job.record, launched)
 	state := endingsByPrecedence[max(rank, launchedRank)]

@@ -10,6 +10,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/lazyregexp"
 	"github.com/karasu-project/karasu/model/units"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 // The columns in which an export has a run's [model.Use].
@@ -45,7 +46,8 @@ func (p *plan) exportedUse(record []string) (use model.Use, err error) {
 
 // useInDump returns what a job's row and its steps show. A cell that sacct would not print is unknown, and no reason to refuse a run.
 func (t *Table) useInDump(p *plan, record []string, place int, a model.Allocation) model.Use {
-	use := model.Use{CPUSeconds: parseCPUSeconds(p.cell(record, sacctCPUKey)), PeakBytes: max(t.steps.peaks[place], p.peakOfStep(record))}
+	ownPeak, _ := p.peakOfStep(record) // a row of a step may be imported by itself
+	use := model.Use{CPUSeconds: parseCPUSeconds(p.cell(record, sacctCPUKey)), PeakBytes: max(t.steps.peaks[place], ownPeak)}
 	// Without its nodes, a job with several CPUs may have had any number.
 	use.HadSeveralNodes = use.IsKnown() && a.Nodes != 1
 	return use
@@ -76,18 +78,48 @@ func parseCPUSeconds(cell string) (seconds float64) {
 
 var usedMemory = lazyregexp.New(`^(\d{1,13}(?:\.\d{1,6})?)([KMGT]?)$`)
 
-// peakOfStep returns the memory of a step on one node, or 0. MaxRSS is that of its largest task, which stands for the others.
-func (p *plan) peakOfStep(record []string) float64 {
+// peakOfStep returns the memory of a step on one node, or 0. MaxRSS is that of its largest task, so it says nothing of a
+// step with several tasks on a node. isKnown is then false.
+func (p *plan) peakOfStep(record []string) (bytes float64, isKnown bool) {
 	parts := usedMemory.FindStringSubmatch(p.cell(record, sacctPeakKey))
 	if parts == nil {
-		return 0
+		return 0, true
+	}
+	count := func(name string) uint64 {
+		n, _ := strconv.ParseUint(p.cell(record, name), 10, 32) // 0 without the column
+		return max(n, 1)
+	}
+	if count("ntasks") > count("nnodes") {
+		return 0, false
 	}
 	amount, _ := strconv.ParseFloat(parts[1], 64) // only digits
-	count := func(name string) float64 {
-		n, _ := strconv.ParseUint(p.cell(record, name), 10, 16) // 0 without the column
-		return float64(max(n, 1))
-	}
 	const maxBytes = 1 << 50
-	taskBytes := amount * math.Pow(1024, float64(strings.Index("BKMGT", cmp.Or(parts[2], "B"))))
-	return min(taskBytes*math.Ceil(count("ntasks")/count("nnodes")), maxBytes)
+	return min(amount*math.Pow(1024, float64(strings.Index("BKMGT", cmp.Or(parts[2], "B")))), maxBytes), true
+}
+
+// peakOfJob returns the highest peak of a job's steps. It is 0 if that of one is unknown, or if two launched steps ran at the
+// same time, because a dump does not show whether they shared a node.
+func (s *stepEndings) peakOfJob(steps, launched [][]string) (bytes float64) {
+	for _, record := range steps {
+		peak, isKnown := s.plan.peakOfStep(record)
+		if !isKnown {
+			return 0
+		}
+		bytes = max(bytes, peak)
+	}
+	if bytes == 0 || len(launched) < 2 {
+		return bytes
+	}
+	spans := make([]allocation.Span, len(launched))
+	for i, record := range launched {
+		spans[i] = s.spanOf(record)
+	}
+	slices.SortFunc(spans, func(a, b allocation.Span) int { return cmp.Or(a.End.Compare(b.End), cmp.Compare(b.Seconds, a.Seconds)) })
+	for i, span := range spans[1:] {
+		const rounding = 1 // sacct prints whole seconds
+		if span.End.Sub(spans[i].End).Seconds()+rounding < span.Seconds {
+			return 0
+		}
+	}
+	return bytes
 }

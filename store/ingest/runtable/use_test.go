@@ -18,7 +18,8 @@ func FuzzUseInADump(f *testing.F) {
 	f.Add("1-02:03:04", "1.5G", "8", "3")
 	f.Fuzz(func(t *testing.T, cpu, memory, tasks, nodes string) {
 		p := &plan{raw: map[string]int{sacctPeakKey: 0, "ntasks": 1, "nnodes": 2}}
-		use := model.Use{CPUSeconds: parseCPUSeconds(cpu), PeakBytes: p.peakOfStep([]string{memory, tasks, nodes})}
+		peak, _ := p.peakOfStep([]string{memory, tasks, nodes})
+		use := model.Use{CPUSeconds: parseCPUSeconds(cpu), PeakBytes: peak}
 		if err := use.Validate(); err != nil {
 			t.Error(err)
 		}
