@@ -65,9 +65,6 @@ func (p *Plan) env() string {
 	if p.TrialEnvironment != nil {
 		lines = p.TrialEnvironment(p.configuration)
 	}
-	if isUnits := func(line string) bool { return strings.HasPrefix(line, unitsVariable) }; p.StatesUnits && !slices.ContainsFunc(lines, isUnits) {
-		lines = append(lines, unitsVariable+strconv.Itoa(int(p.configuration.GetScaleOut())))
-	}
 	for i, line := range lines {
 		name, value, _ := strings.Cut(line, "=")
 		lines[i] = name + "=" + terminal.ShellWord(value)

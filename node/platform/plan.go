@@ -27,8 +27,6 @@ type Plan struct {
 	TrialOptions func(model.Configuration) ([]string, error)
 	// TrialEnvironment, unless nil, replaces [Environment] by the variables that the job's trials had on a size.
 	TrialEnvironment func(*karasuv1.Configuration) []string
-	// StatesUnits adds KARASU_UNITS to variables that lack it.
-	StatesUnits bool
 
 	configuration *karasuv1.Configuration
 	machines      *catalog.Catalog

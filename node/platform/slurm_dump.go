@@ -61,7 +61,7 @@ func (p *Plan) SizeAsDump(runs []model.Run) {
 			layout.machine, _ = p.machines.Lookup(latest.Workload.Infrastructure, latest.Configuration.MachineType) // it is stored
 		}
 		size := &karasuv1.Configuration{MachineType: layout.partition(), ScaleOut: uint32(layout.nodes)}
-		return append(Environment(size), unitsVariable+strconv.Itoa(units))
+		return EnvironmentOn(size, units)
 	}
 }
 

@@ -61,7 +61,14 @@ func (a Allocation) Resize(executors int) (out []*karasuv1.SizingSetting) {
 	return out
 }
 
-// Environment returns the variables that describe a configuration, as NAME=value.
-func Environment(c *karasuv1.Configuration) []string {
-	return []string{"KARASU_NODES=" + strconv.Itoa(int(c.GetScaleOut())), "KARASU_MACHINE_TYPE=" + c.GetMachineType()}
+// Environment returns the variables that describe a size, as NAME=value.
+func Environment(size *karasuv1.Configuration) []string {
+	return EnvironmentOn(size, int(size.GetScaleOut()))
+}
+
+// EnvironmentOn is [Environment] for a size that counts other units than the nodes which hold them.
+func EnvironmentOn(nodes *karasuv1.Configuration, units int) []string {
+	return []string{
+		"KARASU_NODES=" + strconv.Itoa(int(nodes.GetScaleOut())), "KARASU_MACHINE_TYPE=" + nodes.GetMachineType(), "KARASU_UNITS=" + strconv.Itoa(units),
+	}
 }

@@ -3,7 +3,6 @@ package wrapper
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
@@ -18,7 +17,7 @@ import (
 
 const (
 	nodesVariable = "KARASU_NODES"
-	// unitsVariable has the size of a Slurm job in the unit of its search.
+	// unitsVariable has a size in its own unit, which may be a part of a node.
 	unitsVariable = "KARASU_UNITS"
 )
 
@@ -45,7 +44,7 @@ func (s *sizing) environment(size *karasuv1.Configuration) []string {
 	case s.Node.Parent != "":
 		described = &karasuv1.Configuration{MachineType: catalog.OnNode(size.GetMachineType(), s.Node.Parent), ScaleOut: size.GetScaleOut()}
 	}
-	return append(platform.Environment(described), unitsVariable+"="+strconv.Itoa(units))
+	return platform.EnvironmentOn(described, units)
 }
 
 // environmentOf returns the variables that a command gets on a size.

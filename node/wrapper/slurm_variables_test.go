@@ -11,7 +11,7 @@ func TestVariablesWithoutTheSearchWarnOfAnUnknownUnit(t *testing.T) {
 	spool := NewSpool(t.TempDir(), "")
 	for machineType, isPart := range map[string]bool{"batch-2cpu": true, "batch": false} {
 		variables, caveat := spool.copyOf("md").Environment(&karasuv1.Configuration{MachineType: machineType, ScaleOut: 8})
-		if slices.Contains(variables, "KARASU_UNITS=8") != isPart || (caveat != "") != isPart {
+		if !slices.Contains(variables, "KARASU_UNITS=8") || (caveat != "") != isPart {
 			t.Errorf("%s: got %q with the caveat %q", machineType, variables, caveat)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -12,6 +13,7 @@ import (
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/cmd/karasu/internal/newjob"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/model/job"
 	"github.com/karasu-project/karasu/node/platform"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
@@ -116,7 +118,6 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 		plan.CountNodes(runs)
 		plan.SizeAsDump(runs)
 	}
-	plan.StatesUnits = true
 	text, err := plan.Format(c.Format)
 	if err != nil {
 		return err
@@ -168,10 +169,23 @@ func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched, machines *cata
 	}
 }
 
-// recentRuns returns those of a job's latest runs that count, from the oldest.
-func recentRuns(a *cmdutil.App, job string) (runs []model.Run, _ error) {
+// recentRuns returns those of a job's latest runs that count, from the oldest. If all of them are parts of a node in production,
+// only older runs can show where that unit has come from, so it returns those too.
+func recentRuns(a *cmdutil.App, name string) ([]model.Run, error) {
 	const maxRuns = 200
-	page, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: job, Limit: maxRuns})
+	runs, err := countedRuns(a, name, maxRuns)
+	showsUnit := func(r model.Run) bool {
+		return !job.IsProduction(r.Origin) || !catalog.IsPart(r.Configuration.MachineType)
+	}
+	if len(runs) > 0 && !slices.ContainsFunc(runs, showsUnit) {
+		return countedRuns(a, name, 0)
+	}
+	return runs, err
+}
+
+// countedRuns returns those of a job's latest runs that count. A limit of 0 is none.
+func countedRuns(a *cmdutil.App, name string, limit uint32) (runs []model.Run, _ error) {
+	page, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: name, Limit: limit})
 	for _, m := range page.GetRuns() {
 		if m.GetIgnored() == "" {
 			run, _ := wire.ToRun(m) // the daemon has validated it
