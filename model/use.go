@@ -15,6 +15,9 @@ type Use struct {
 const (
 	// MinBusyCores is the lowest figure that counts. With less, the source has probably missed the job's processes.
 	MinBusyCores = 0.5
+	// MinSeenCores is the lowest figure that shows idle cores. With less, a parent may have spent much of the run waiting
+	// for workers that nobody has counted, as Slurm misses those of a Python pool.
+	MinSeenCores = 0.9
 	// maxUse is far above the CPU seconds and the bytes of any run.
 	maxUse = 1e18
 )
@@ -59,7 +62,7 @@ func (r Run) Shown() (busyCores, peakBytes float64) {
 // on a single node without GPUs, since a job may hold cores for its GPUs, and accounting may miss the ranks on other nodes.
 func (r Run) BusyCoresOfOneNode(node Resources) float64 {
 	hasGPUs := node.Accelerated || r.Allocation.GPUs > 0 || r.GPUModel != ""
-	if r.Outcome != OK || hasGPUs || r.Use.HadSeveralNodes {
+	if r.Outcome != OK || hasGPUs || r.Use.HadSeveralNodes || r.BusyCores() < MinSeenCores {
 		return 0
 	}
 	return r.BusyCores()
@@ -68,3 +71,6 @@ func (r Run) BusyCoresOfOneNode(node Resources) float64 {
 // IdleShare is the share of its cores below which a job cannot use more. Leaving half of them idle is common, for memory
 // bandwidth or because Slurm counts both threads of a core.
 const IdleShare = 0.25
+
+// MaxBusyShare is the share of its cores or slots that a job can use if half of them give nearly the same runtime. It has a margin for noise.
+const MaxBusyShare = 0.65

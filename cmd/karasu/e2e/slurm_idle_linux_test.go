@@ -1,11 +1,24 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
 
-// TestSlurmIdleCores needs a core to itself, because accounting measures real CPU time.
+// pythonPool computes for some seconds, and then waits for a pool with the default start method.
+const pythonPool = `
+import multiprocessing, os, time
+def compute(seconds):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end: pass
+if __name__ == "__main__":
+    compute(%d)
+    if seconds := %d:
+        with multiprocessing.Pool(8, os.nice, [19]) as pool: pool.map(compute, [seconds] * 8, 1)
+`
+
+// TestSlurmIdleCores needs two cores to itself, because accounting measures real CPU time.
 func TestSlurmIdleCores(t *testing.T) {
 	if !*allSlurmCases {
 		t.Skip("needs an idle machine; run make slurm-current")
@@ -24,6 +37,20 @@ func TestSlurmIdleCores(t *testing.T) {
 		u.search("--efficiency 70% -- sbatch md.sh").ends(0, "in doubt")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 16xbatch-1cpu")
 	})
+	// Slurm misses the workers of a pool, unless their parent has waited for them.
+	for name, poolSeconds := range map[string]int{"pool": 24, "no-pool": 0} {
+		c.user(name, func(t *testing.T, u *slurmUser) {
+			writeFile(t, u.dir, "job.py", fmt.Sprintf(pythonPool, 62-poolSeconds, poolSeconds))
+			u.script("#SBATCH --cpus-per-task=8", "python3 job.py")
+			out := ""
+			for range 3 {
+				out = u.begin(productionOfMD).ends(0)
+			}
+			if isToldToShrink := strings.Contains(out, "CPUs busy"); isToldToShrink != (poolSeconds == 0) {
+				t.Errorf("the advice is wrong:\n%s", out)
+			}
+		})
+	}
 	c.user("filled", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --cpus-per-task=64", "sleep 1")
 		u.search("--efficiency 70% --max-runs 1 -- sbatch md.sh").ends(0, "a size counts cores")

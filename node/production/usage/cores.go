@@ -30,7 +30,7 @@ func adviseCores(runs []*karasuv1.ResourceUsage) cores {
 			counted, busiest = counted+1, max(busiest, run.GetCpuSeconds()/float64(run.GetElapsedSeconds()))
 		}
 	}
-	if isIdle := busiest >= model.MinBusyCores && busiest < model.IdleShare*float64(cpus); counted < minRuns || !isIdle {
+	if isIdle := busiest >= model.MinSeenCores && busiest < model.IdleShare*float64(cpus); counted < minRuns || !isIdle {
 		return cores{}
 	}
 	return cores{busiest, uint32(math.Ceil(coreFactor * busiest))}

@@ -70,7 +70,9 @@ func MayBeCrash(size model.Configuration, runs []model.Run) bool {
 // cores of that, and the sizes on the fast side. There are none if one of them took over a third as long as the
 // neighbour, or if they scale plausibly.
 func edgeAt(fast model.Point, timed []model.Point) (slow model.Point, fastSide curve) {
-	hasHung := func(p model.Point) bool { return p.OK == 0 && seemsToHaveHung(p.Configuration, fast.Configuration, timed) }
+	hasHung := func(p model.Point) bool {
+		return p.OK == 0 && seemsToHaveHung(p.Configuration, fast.Configuration, timed)
+	}
 	for _, c := range curvesOf(slices.DeleteFunc(slices.Clone(timed), hasHung)) {
 		at := slices.Index(c, fast)
 		if at < 0 {
