@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"slices"
@@ -21,17 +22,28 @@ const (
 	errorsHeadBytes, errorsTailBytes = 256 << 10, 32 << 10
 	// errorsDelay is how long a command's other processes have to close its standard error.
 	errorsDelay = 200 * time.Millisecond
+	// maxLateBytes is what they may write after that, so that a server which never pauses cannot hold up the search.
+	// It is four times what a pipe can hold.
+	maxLateBytes = 4 << 20
 )
 
 // ErrorsFile returns the path of what was kept of the trial's standard error. A job of Slurm has no such file.
 func (t *Trial) ErrorsFile() string { return t.path(errorsFile) }
 
+// isOneLog reports whether two streams go to one file or pipe. They keep their order only if both pass through the supervisor.
+// A terminal does not count, because a command must see that its output is one.
+func isOneLog(a, b *os.File) bool {
+	first, firstErr := a.Stat()
+	second, secondErr := b.Stat()
+	return firstErr == nil && secondErr == nil && os.SameFile(first, second) && first.Mode()&fs.ModeCharDevice == 0
+}
+
 // errorOutput copies a pipe to a destination.
 type errorOutput struct {
 	reader, writer *os.File
 	destination    io.Writer
-	// copied yields what has ended the copy, which is nil at the end of the pipe.
-	copied chan error
+	// copied yields whether the pipe is still open, once the copy has ended.
+	copied chan bool
 
 	mu         sync.Mutex
 	head, tail []byte
@@ -42,15 +54,33 @@ func newErrorOutput(destination io.Writer) (*errorOutput, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &errorOutput{reader: reader, writer: writer, destination: destination, copied: make(chan error, 1)}
+	o := &errorOutput{reader: reader, writer: writer, destination: destination, copied: make(chan bool, 1)}
 	go func() {
-		_, err := io.Copy(o, reader)
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
+		isOpen := o.copyTo(o)
+		if !isOpen {
 			_ = reader.Close() // if the destination's reader has gone, the command now finds that out
 		}
-		o.copied <- err
+		o.copied <- isOpen
 	}()
 	return o, nil
+}
+
+// copyTo copies the pipe until it ends, or has been found empty after its deadline. That deadline also passes while a late
+// reader holds up the copy, so it says nothing while the pipe has data.
+func (o *errorOutput) copyTo(w io.Writer) (isOpen bool) {
+	_, err := io.Copy(w, o.reader)
+	for left := int64(maxLateBytes); errors.Is(err, os.ErrDeadlineExceeded); {
+		if !stateOfPipe(o.reader).hasData {
+			return true
+		}
+		_ = o.reader.SetReadDeadline(time.Now().Add(errorsDelay)) // the copy below reports a closed pipe
+		var n int64
+		n, err = io.CopyN(w, o.reader, left)
+		if left -= n; left == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Write fails only if the destination's reader has gone. A command survives any other error, such as that of a closed terminal.
@@ -70,22 +100,32 @@ func (o *errorOutput) keep(p []byte) {
 	o.tail = o.tail[max(len(o.tail)-errorsTailBytes, 0):]
 }
 
-// finish returns what was kept, once the command has ended. A server that it has started may hold the pipe for days, and would
-// be killed by its next message if nobody read that, so cat takes the supervisor's place.
-func (o *errorOutput) finish(ctx context.Context, signals signalQueue) []byte {
+// finish returns what was kept, once the command has ended. It waits until the destination has taken the command's output, unless
+// a signal arrives or the patience ends. A server that the command has started may hold the pipe for days, and would be
+// killed by its next message if nobody read that, so cat takes the supervisor's place.
+func (o *errorOutput) finish(ctx context.Context, signals signalQueue, patience <-chan time.Time) []byte {
 	_ = o.writer.Close()                                      // the command has its own copy
 	_ = o.reader.SetReadDeadline(time.Now().Add(errorsDelay)) // this fails only if the copy has ended
 	select {
-	case err := <-o.copied:
-		if errors.Is(err, os.ErrDeadlineExceeded) {
+	case isOpen := <-o.copied:
+		if isOpen {
 			heir := exec.CommandContext(ctx, "cat")
 			heir.Stdin, heir.Stdout = o.reader, o.destination
 			_ = heir.Start() // without it, the rest is lost
 		}
-	case <-signals: // the destination may never take the rest
-	case <-time.After(killDelay):
+	case <-signals:
+		o.copyTo(keeper{o}) // the end may show a crash, although nobody will read it
+	case <-patience:
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Concat(o.head, o.tail)
+}
+
+// keeper keeps what is written to it, and passes nothing on.
+type keeper struct{ output *errorOutput }
+
+func (k keeper) Write(p []byte) (int, error) {
+	k.output.keep(p)
+	return len(p), nil
 }

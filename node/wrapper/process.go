@@ -49,7 +49,8 @@ func stoppedEarly(signals signalQueue) (_ ending, stopped bool) {
 	return ending{}, false
 }
 
-// launch runs a command in the wrapper's process group, so that it keeps the terminal. The meter may be nil.
+// launch runs a command in the wrapper's process group, so that it keeps the terminal. It adopts no orphans, because a
+// helper may wait until init has adopted it. The meter may be nil.
 func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueue, m *meter.Meter) (end ending) {
 	if end, stopped := stoppedEarly(signals); stopped {
 		return end
@@ -57,6 +58,9 @@ func (j *Job) launch(ctx context.Context, argv, env []string, signals signalQueu
 	p, end := j.start(ctx, argv, env, nil)
 	if p == nil {
 		return end
+	}
+	if j.OwnsProcess {
+		go reapAsInit(p)
 	}
 	if m != nil {
 		m.Follow(p.cmd.Process.Pid)

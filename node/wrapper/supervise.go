@@ -114,16 +114,24 @@ func (s *supervisor) listen(control io.Reader) {
 }
 
 // runHere runs a command that is no job of Slurm. It measures the command, and keeps the ends of its standard error.
-func (s *supervisor) runHere(ctx context.Context, job *Job) Ending {
-	if errs, err := newErrorOutput(job.Stderr); err == nil { // otherwise its errors are not read
-		job.Stderr = errs.writer
-		defer func() { _ = os.WriteFile(s.trial.ErrorsFile(), errs.finish(ctx, s.signals), 0o600) }() // the same on a full disk
+func (s *supervisor) runHere(ctx context.Context, job *Job) (end Ending) {
+	if errs, err := newErrorOutput(os.Stderr); err == nil { // otherwise its errors are not read
+		if job.Stderr = errs.writer; isOneLog(os.Stdout, os.Stderr) {
+			job.Stdout = errs.writer
+		}
+		defer func() {
+			var patience <-chan time.Time
+			if end.Kind == Interrupted { // its user wants it to end, even if the reader never returns
+				patience = time.After(killDelay)
+			}
+			_ = os.WriteFile(s.trial.ErrorsFile(), errs.finish(ctx, s.signals, patience), 0o600) // the same on a full disk
+		}()
 	}
 	if !s.order.MayWorkHere {
 		return s.run(ctx, job)
 	}
-	s.meter = meter.New(meter.WithWaits)
-	end := s.run(ctx, job)
+	s.meter = meter.OfTrial()
+	end = s.run(ctx, job)
 	end.Local = new(s.meter.Stop(s.process.state()))
 	return end
 }
@@ -165,7 +173,7 @@ func (s *supervisor) watch(p *process) {
 		for {
 			select {
 			case <-s.orphans:
-				reapOrphans(p.cmd.Process.Pid)
+				reapOrphans(p.cmd.Process.Pid, sparesOwnGroup)
 			case <-stop:
 				return
 			}

@@ -13,6 +13,15 @@ type tree struct {
 	others, servers []int
 }
 
+// sparing says which children of this process are no orphans, so that package exec waits for them.
+type sparing bool
+
+const (
+	// sparesOwnGroup is for a command with a process group of its own. This process's helpers stay in the other.
+	sparesOwnGroup sparing = true
+	sparesNone     sparing = false
+)
+
 // groupOnly returns the tree of a command without the processes that have left its group.
 func groupOnly(leader int) tree {
 	if kill(-leader, 0) != nil {

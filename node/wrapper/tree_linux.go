@@ -22,14 +22,32 @@ func adoptOrphans() <-chan os.Signal {
 	return ended
 }
 
-// reapOrphans collects the adopted children that have ended. Package exec waits for the other children,
-// which are the command and the helpers in this process's own group.
-func reapOrphans(command int) {
+// reapOrphans collects the children that have ended, except for the command and any that are spared.
+func reapOrphans(command int, spares sparing) {
 	all, _ := processes()
 	for _, p := range all {
-		isAdopted := p.parent == os.Getpid() && p.pid != command && p.group != unix.Getpgrp()
-		if isAdopted && p.state == zombie {
+		isHelper := spares == sparesOwnGroup && p.group == unix.Getpgrp()
+		if p.parent == os.Getpid() && p.state == zombie && p.pid != command && !isHelper {
 			_, _ = unix.Wait4(p.pid, nil, unix.WNOHANG, nil) // nobody needs its status
+		}
+	}
+}
+
+// reapAsInit collects a command's orphans until it has ended, if this process is the first of its namespace, as in a
+// container. The kernel then gives it all orphans, and nobody else could collect them.
+func reapAsInit(p *process) {
+	if os.Getpid() != 1 {
+		return
+	}
+	ended := make(chan os.Signal, 1)
+	signal.Notify(ended, unix.SIGCHLD)
+	defer signal.Stop(ended)
+	for {
+		reapOrphans(p.cmd.Process.Pid, sparesNone)
+		select {
+		case <-ended:
+		case <-p.done:
+			return
 		}
 	}
 }

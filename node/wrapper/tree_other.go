@@ -6,6 +6,8 @@ import "os"
 
 func adoptOrphans() <-chan os.Signal { return nil }
 
-func reapOrphans(int) {}
+func reapOrphans(int, sparing) {}
+
+func reapAsInit(*process) {}
 
 func treeOf(leader int) tree { return groupOnly(leader) }

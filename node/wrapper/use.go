@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/base/meter"
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -40,6 +41,13 @@ func (l *Launcher) Elsewhere() *Launcher {
 	return &known
 }
 
+// Here reverses [Launcher.Elsewhere].
+func (l *Launcher) Here() *Launcher {
+	known := *l
+	known.worksElsewhere = false
+	return &known
+}
+
 // Seconds returns the runtime of a trial's job, without regard to its logs.
 func (e Ending) Seconds() float64 { return cmp.Or(e.StatedSeconds, e.WallSeconds) }
 
@@ -64,9 +72,25 @@ func (e Ending) Use(size model.Configuration) model.Use {
 	case e.Slurm != nil:
 		return useOf(e.Slurm)
 	case e.Place() == meter.Here && fitsOneMachine:
-		return model.Use{CPUSeconds: e.Local.CPUSeconds, PeakBytes: e.Local.PeakBytes}
+		use := model.Use{CPUSeconds: e.Local.CPUSeconds, PeakBytes: e.Local.PeakBytes}
+		// A lower bound can show that cores were busy, but never that they were idle.
+		if seemsIdle := use.CPUSeconds <= model.MaxBusyShare*coresOf(size)*e.Seconds(); seemsIdle && e.Local.IsPartial {
+			use.CPUSeconds = 0
+		}
+		return use
 	}
 	return model.Use{}
+}
+
+// coresOf returns those of a size that fits this machine.
+func coresOf(size model.Configuration) float64 {
+	if part, isPart := catalog.ParsePart(size.MachineType); isPart {
+		return float64(size.ScaleOut * part.CPUs)
+	}
+	if catalog.IsUnit(size.MachineType) {
+		return float64(size.ScaleOut)
+	}
+	return float64(machine.This().CPUs)
 }
 
 func useOf(r *slurm.Record) model.Use {
@@ -74,12 +98,12 @@ func useOf(r *slurm.Record) model.Use {
 	return model.Use{CPUSeconds: r.CPUSeconds, PeakBytes: bytesPerMiB * float64(r.PeakMiB), HadSeveralNodes: r.Nodes > 1}
 }
 
-// meterFor returns nil unless a production run of a command is measured.
-func (j *Job) meterFor(c command) *meter.Meter {
+// meterFor returns nil unless a production run of a command is measured. marker is as in [meter.OfProduction].
+func (j *Job) meterFor(c command, marker string) *meter.Meter {
 	if !j.OwnsProcess || !j.mayWorkHere(c) {
 		return nil
 	}
-	return meter.New(meter.OnlyUse)
+	return meter.OfProduction(marker)
 }
 
 // addUse completes a report that has its runtime.

@@ -375,12 +375,13 @@ func (j *Job) execute(ctx context.Context, a *attempt, signals signalQueue) endi
 		j.Note("the result will be lost if the daemon is unreachable: %v", err)
 	}
 	r, start := a.report, time.Now()
-	env := append(a.environment(), runtimeVariable+"="+e.runtimePath())
+	runtimeEntry := runtimeVariable + "=" + e.runtimePath()
+	env := append(a.environment(), runtimeEntry)
 	var end ending
 	if call.Slurm != nil {
 		end = j.launchOnSlurm(ctx, a, call, env, e.runtimePath(), signals)
 	} else {
-		end = j.launch(ctx, call.Argv, env, signals, j.meterFor(a.command))
+		end = j.launch(ctx, call.Argv, env, signals, j.meterFor(a.command, runtimeEntry))
 	}
 	r.Result, r.Note = end.result, end.note
 	j.recordTime(e, end, j.since(start))

@@ -39,8 +39,25 @@ func TestTheLowestQuotaOfAGroupAndItsAncestorsCounts(t *testing.T) {
 		if c.version == v1 {
 			group.HierarchyID, group.Controllers, mount.SuperOptions = 3, []string{"cpu", "cpuacct"}, map[string]string{"cpu": ""}
 		}
-		if got := quotaOf([]procfs.Cgroup{group}, []*procfs.MountInfo{mount}); got != c.want {
+		if got := quotaOf([]procfs.Cgroup{group}, []*procfs.MountInfo{mount}).cores; got != c.want {
 			t.Errorf("%s: the quota is %g cores, want %g", name, got, c.want)
+		}
+	}
+}
+
+func TestTheTimeUnderAQuotaIsReadInBothVersions(t *testing.T) {
+	for _, files := range []map[string]string{
+		{"cpu.stat": "usage_usec 2500000\nuser_usec 2000000\n"},
+		{"cpu.stat": "nr_periods 7\nnr_throttled 3\n", "cpuacct.usage": "2500000000\n"},
+	} {
+		dir := t.TempDir()
+		for file, text := range files {
+			if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := (limit{2, dir}).usedSeconds(); math.Abs(got-2.5) > 1e-9 {
+			t.Errorf("%v shows %g seconds, want 2.5", files, got)
 		}
 	}
 }

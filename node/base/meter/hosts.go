@@ -15,6 +15,9 @@ var (
 	fileOptions    = []string{"f", "hostfile", "machinefile", "machine", "default-hostfile"}
 	fileVariables  = []string{"PBS_NODEFILE", "PE_HOSTFILE", "LSB_DJOB_HOSTFILE", "HYDRA_HOST_FILE", "I_MPI_HYDRA_HOST_FILE", "OMPI_MCA_orte_default_hostfile", "PRTE_MCA_prte_default_hostfile"}
 	countVariables = []string{"SLURM_JOB_NUM_NODES", "FLUX_JOB_NNODES"}
+	// variableOptions take a name and a value, or both in one word. programOptions take a remote shell or another helper.
+	variableOptions = []string{"genv", "env"}
+	programOptions  = []string{"launcher-exec", "bootstrap-exec", "launch-agent"}
 )
 
 // isMPILauncher also accepts names such as mpiexec.hydra.
@@ -30,26 +33,7 @@ func HasOtherHosts(words []string, getenv func(string) string, dir string) bool 
 	if at < 0 {
 		return false
 	}
-	var hosts []string
-	for i := at + 1; i < len(words); i++ {
-		name, value, isJoined := strings.Cut(words[i], "=")
-		if !strings.HasPrefix(name, "-") {
-			// A word after an option may be its value. Any other names the program, whose own options follow.
-			if followsOption := strings.HasPrefix(words[i-1], "-") || strings.HasSuffix(words[max(i-2, 0)], "mca"); !followsOption {
-				break
-			}
-			continue
-		}
-		if !isJoined && i+1 < len(words) {
-			value = words[i+1]
-		}
-		switch name = strings.TrimLeft(name, "-"); {
-		case slices.Contains(hostOptions, name):
-			hosts = append(hosts, strings.Split(value, ",")...)
-		case slices.Contains(fileOptions, name):
-			hosts = append(hosts, hostsIn(value, dir)...)
-		}
-	}
+	hosts := hostsAmong(words[at+1:], dir)
 	if len(hosts) > 0 { // they replace the scheduler's
 		return slices.ContainsFunc(hosts, isOtherHost)
 	}
@@ -61,11 +45,56 @@ func HasOtherHosts(words []string, getenv func(string) string, dir string) bool 
 	return slices.ContainsFunc(countVariables, hasSeveralNodes) || slices.ContainsFunc(fileVariables, listsOtherHost)
 }
 
+// hostsAmong returns the hosts that the arguments of a launcher name before its program, whose own options follow.
+func hostsAmong(arguments []string, dir string) (hosts []string) {
+	for len(arguments) > 0 && strings.HasPrefix(arguments[0], "-") {
+		name, joined, isJoined := strings.Cut(strings.TrimLeft(arguments[0], "-"), "=")
+		value, rest := joined, arguments[1:]
+		if count := countValues(name, rest, dir); !isJoined && count > 0 {
+			value, rest = rest[0], rest[count:]
+		}
+		switch arguments = rest; {
+		case slices.Contains(hostOptions, name):
+			hosts = append(hosts, strings.Split(value, ",")...)
+		case slices.Contains(fileOptions, name):
+			hosts = append(hosts, hostsIn(value, dir)...)
+		}
+	}
+	return hosts
+}
+
+// countValues returns how many of the words after an option belong to it. The launchers have hundreds of options, so
+// any other than these is taken to have one value, unless the next word is an option or a program.
+func countValues(option string, next []string, dir string) int {
+	switch {
+	case len(next) == 0:
+		return 0
+	case strings.HasSuffix(option, "mca"), slices.Contains(variableOptions, option) && !strings.Contains(next[0], "="):
+		return min(2, len(next))
+	case slices.Contains(slices.Concat(hostOptions, fileOptions, programOptions), option):
+		return 1
+	case strings.HasPrefix(next[0], "-"), isProgram(next[0], dir):
+		return 0
+	}
+	return 1
+}
+
+// isProgram reports whether a word is the path of an executable file. A bare name may be a value, such as ssh.
+func isProgram(word, dir string) bool {
+	info, err := os.Stat(pathIn(dir, word))
+	return strings.Contains(word, "/") && err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+}
+
+func pathIn(dir, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(dir, path)
+}
+
 // hostsIn returns the first word of each line of a host file. One that cannot be read has none.
 func hostsIn(path, dir string) (hosts []string) {
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
-	}
+	path = pathIn(dir, path)
 	const maxBytes = 16 << 20
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxBytes {
 		return nil

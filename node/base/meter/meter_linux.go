@@ -5,6 +5,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -21,19 +22,22 @@ const (
 	firstPause, usualPause, pausesPerAge = 50 * time.Millisecond, time.Second, 10
 )
 
-// Meter measures one command. The process adopts the command's orphans meanwhile, so it must start nothing else.
+// Meter measures one command. It only looks on, and never changes what becomes of a process.
 type Meter struct {
-	detail Detail
+	isOfTrial bool
 	// tree is nil if /proc cannot be read.
-	tree  *tree
-	start time.Time
-	stop  chan struct{}
+	tree    *tree
+	command int
+	start   time.Time
+	stop    chan struct{}
 
 	// mu guards the tree and the rest.
 	mu sync.Mutex
-	// reapedBefore and busyBefore are the CPU times of this process's children and of its CPUs at the start.
-	reapedBefore, busyBefore float64
-	peakBytes                float64
+	// reapedBefore, busyBefore and quotaBefore are the CPU times of this process's children, of its CPUs and under its quota at the start.
+	reapedBefore, busyBefore, quotaBefore float64
+	peakBytes                             float64
+	// hasLostProcess is true once a process has become an orphan that this one has not adopted.
+	hasLostProcess bool
 	// nextShared is the earliest time for [Meter.sampleShared].
 	nextShared time.Time
 	// threads has the latest times of each thread that was seen, and sampled the sum of all that they have added.
@@ -41,25 +45,28 @@ type Meter struct {
 	sampled procfs.ProcSchedstat
 }
 
-// New must precede the start of the command.
-func New(detail Detail) *Meter {
-	m := &Meter{detail: detail, tree: newTree(), start: time.Now(), stop: make(chan struct{}), reapedBefore: cpuSecondsOf(usageOf(unix.RUSAGE_CHILDREN))}
-	if m.tree == nil {
-		return m
-	}
-	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // if a sandbox refuses that, the orphans are missed
-	if detail == WithWaits {
-		m.busyBefore = busySeconds(m.tree.fs)
+// OfTrial returns a meter that also gives what [Reading.WasDisturbed] needs. It must precede the start of the command. The
+// process must adopt and reap the command's orphans, and start nothing else.
+func OfTrial() *Meter {
+	m := OfProduction("")
+	m.isOfTrial, m.reapedBefore = true, cpuSecondsOf(usageOf(unix.RUSAGE_CHILDREN))
+	if m.tree != nil {
+		m.busyBefore, m.quotaBefore = busySeconds(m.tree.fs), machine.SecondsUnderQuota()
 	}
 	return m
 }
 
-// Follow samples a command that has started. Its caller waits for that process, and the meter for the orphans.
+// OfProduction must precede the start of a command. marker is an entry of its environment, as NAME=value, that no other command has.
+func OfProduction(marker string) *Meter {
+	return &Meter{tree: newTree(marker), start: time.Now(), stop: make(chan struct{})}
+}
+
+// Follow samples a command that has started. Its caller waits for that process.
 func (m *Meter) Follow(pid int) {
 	if m.tree == nil {
 		return
 	}
-	m.tree.command = pid
+	m.command = pid
 	go func() {
 		for pause := firstPause; ; {
 			select {
@@ -78,9 +85,8 @@ func (m *Meter) sample() time.Duration {
 	defer m.mu.Unlock()
 	var processes []process
 	pause := pauseAfter(func() {
-		processes = m.tree.processes()
-		m.tree.reapOrphans(processes)
-		if m.detail == WithWaits {
+		processes = m.processes()
+		if m.isOfTrial {
 			m.sampleThreads(processes)
 		}
 	})
@@ -95,6 +101,13 @@ func (m *Meter) sample() time.Duration {
 		m.nextShared = time.Now().Add(pauseAfter(func() { m.sampleShared(processes) }))
 	}
 	return pause
+}
+
+// processes samples the tree, which must exist.
+func (m *Meter) processes() []process {
+	present := m.tree.processes()
+	m.hasLostProcess = m.hasLostProcess || !m.isOfTrial && m.tree.hasOrphan(m.command)
+	return present
 }
 
 // sampleShared adds up the proportional set sizes, which divide each shared page among its processes.
@@ -136,37 +149,52 @@ func pauseAfter(work func()) time.Duration {
 	return pauseFactor * time.Duration(after.Nano()-before.Nano())
 }
 
-// Stop returns the reading, once the command has been waited for.
-func (m *Meter) Stop(*os.ProcessState) Reading {
+// Stop returns the reading, once the command has ended in a state. That is nil if it is unknown.
+func (m *Meter) Stop(state *os.ProcessState) Reading {
 	close(m.stop)
-	return m.read()
-}
-
-func (m *Meter) read() Reading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r := Reading{CPUSeconds: m.cpuSeconds() - m.reapedBefore, PeakBytes: m.peakBytes}
-	// The kernel knows the peak of the largest process, but each inherits that of this one.
-	const bytesPerKiB = 1024
-	if largest := usageOf(unix.RUSAGE_CHILDREN).Maxrss; largest > usageOf(unix.RUSAGE_SELF).Maxrss {
-		r.PeakBytes = max(r.PeakBytes, bytesPerKiB*float64(largest))
-	}
+	r := m.kernelsReading(state)
 	if m.tree == nil {
 		return r
 	}
-	r.HasOtherHosts = m.tree.hasOtherHosts
-	if m.detail == WithWaits && m.sampled.RunningNanoseconds > 0 {
+	m.processes()
+	// A sample can count a process beside the parent that has just waited for it.
+	const noiseSeconds, noiseRatio = 0.05, 1.05
+	sampled := m.tree.ledger.seconds()
+	r.IsPartial = m.hasLostProcess || sampled > noiseRatio*r.CPUSeconds+noiseSeconds
+	r.CPUSeconds, r.HasOtherHosts = max(r.CPUSeconds, sampled), m.tree.hasOtherHosts
+	if m.sampled.RunningNanoseconds > 0 {
 		// The samples miss most of a short process, so only their ratio is used.
 		r.WaitSeconds = r.CPUSeconds * float64(m.sampled.WaitingNanoseconds) / float64(m.sampled.RunningNanoseconds)
 		r.OtherSeconds = max(busySeconds(m.tree.fs)-m.busyBefore-r.CPUSeconds, 0)
+		r.OtherSecondsUnderQuota = max(machine.SecondsUnderQuota()-m.quotaBefore-r.CPUSeconds, 0)
 		r.CPUs, r.Cores = machine.This().CPUs, machine.This().Cores
 	}
 	return r
 }
 
-// cpuSeconds returns the time of the children that this process has waited for, and of the descendants that remain. Those may
-// be ending, and a process that is waited for during a count is counted twice or not at all, so two counts must agree.
-func (m *Meter) cpuSeconds() (seconds float64) {
+// kernelsReading has the CPU time that the kernel has added up. In production, this process may have other children, such
+// as a personal daemon, so only the command's own figures count.
+func (m *Meter) kernelsReading(state *os.ProcessState) Reading {
+	r, largestKiB := Reading{PeakBytes: m.peakBytes}, int64(0)
+	if m.isOfTrial {
+		r.CPUSeconds, largestKiB = m.secondsWithOrphans()-m.reapedBefore, int64(usageOf(unix.RUSAGE_CHILDREN).Maxrss)
+	} else if state != nil {
+		usage, _ := state.SysUsage().(*syscall.Rusage) // Linux has no other type
+		r.CPUSeconds, largestKiB = (state.UserTime() + state.SystemTime()).Seconds(), int64(usage.Maxrss)
+	}
+	// The kernel knows the peak of the largest process, but each inherits that of this one.
+	const bytesPerKiB = 1024
+	if largestKiB > int64(usageOf(unix.RUSAGE_SELF).Maxrss) {
+		r.PeakBytes = max(r.PeakBytes, bytesPerKiB*float64(largestKiB))
+	}
+	return r
+}
+
+// secondsWithOrphans returns the time of the children that this process has waited for, and of the descendants that remain.
+// Those may be ending, and a process that is waited for during a count is counted twice or not at all, so two counts must agree.
+func (m *Meter) secondsWithOrphans() (seconds float64) {
 	const maxCounts, tolerance = 5, 0.01
 	for range maxCounts {
 		hasChildren := unix.Waitid(unix.P_ALL, 0, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil) == nil
@@ -175,8 +203,8 @@ func (m *Meter) cpuSeconds() (seconds float64) {
 		if !hasChildren || m.tree == nil {
 			break
 		}
-		for _, p := range m.tree.processes() {
-			seconds += p.cpuSeconds()
+		for _, p := range m.processes() {
+			seconds += account{sighting: p.sighting()}.seconds()
 		}
 		if math.Abs(seconds-earlier) <= tolerance*seconds {
 			break

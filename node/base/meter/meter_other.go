@@ -7,8 +7,11 @@ import "os"
 // Meter sees only the CPU time of the processes that their parents have waited for.
 type Meter struct{}
 
-// New returns a meter.
-func New(Detail) *Meter { return new(Meter) }
+// OfTrial returns a meter.
+func OfTrial() *Meter { return new(Meter) }
+
+// OfProduction returns a meter.
+func OfProduction(string) *Meter { return new(Meter) }
 
 // Follow does nothing.
 func (*Meter) Follow(int) {}

@@ -7,10 +7,13 @@ import "github.com/karasu-project/karasu/model"
 type Reading struct {
 	// CPUSeconds includes processes whose parent has ended. PeakBytes counts shared memory once.
 	CPUSeconds, PeakBytes float64
+	// IsPartial is true if some process was never waited for. CPUSeconds is then only a lower bound.
+	IsPartial bool `json:",omitempty"`
 	// WaitSeconds is the sum of the times for which the threads could run, but had no core.
 	WaitSeconds float64 `json:",omitempty"`
-	// OtherSeconds is the CPU time of all other work on the CPUs that the command could use.
-	OtherSeconds float64 `json:",omitempty"`
+	// OtherSeconds is the CPU time of all other work on the CPUs that the command could use, and OtherSecondsUnderQuota
+	// that of the work which shares its cgroup's quota.
+	OtherSeconds, OtherSecondsUnderQuota float64 `json:",omitempty"`
 	// CPUs and Cores are those of package machine.
 	CPUs, Cores int `json:",omitempty"`
 	// HasOtherHosts is true if the command has started an MPI launcher that was given other hosts.
@@ -65,18 +68,14 @@ const (
 
 // WasDisturbed reports whether other work has slowed a command that ran for some time. Its threads also wait if they are
 // more than the cores, so three things must hold: it got clearly fewer cores than it could have used, other work took at
-// least half of that loss, and too few CPUs were spare.
+// least half of that loss, and too few cores were spare. The last two may hold for its CPUs or for its quota.
 func (r Reading) WasDisturbed(wallSeconds float64) bool {
-	wanted, others := min(r.Threads(wallSeconds), float64(r.Cores)), r.OtherSeconds/wallSeconds
-	lost, spare := wanted-r.CPUSeconds/wallSeconds, float64(r.CPUs)-others
-	return r.CPUSeconds >= minDisturbedCPUSeconds && lost > noticeableLoss*wanted && others >= lost/2 && spare < wanted
+	wanted := min(r.Threads(wallSeconds), float64(r.Cores))
+	lost := wanted - r.CPUSeconds/wallSeconds
+	wasCrowded := func(cores int, otherSeconds float64) bool {
+		others := otherSeconds / wallSeconds
+		return others >= lost/2 && float64(cores)-others < wanted
+	}
+	hasLostCores := r.CPUSeconds >= minDisturbedCPUSeconds && lost > noticeableLoss*wanted
+	return hasLostCores && (wasCrowded(r.CPUs, r.OtherSeconds) || wasCrowded(r.Cores, r.OtherSecondsUnderQuota))
 }
-
-// Detail says how much a meter reads.
-type Detail bool
-
-// The levels of detail. Only WithWaits gives what [Reading.WasDisturbed] needs.
-const (
-	OnlyUse   Detail = false
-	WithWaits Detail = true
-)

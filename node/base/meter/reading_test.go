@@ -20,6 +20,7 @@ func TestOnlyOtherWorkOnTheTrialsCoresDisturbsIt(t *testing.T) {
 		"eight threads on two idle cores":     {Reading{CPUSeconds: 19.8, WaitSeconds: 60, OtherSeconds: 0.2, CPUs: 2, Cores: 2}, false},
 		"eight threads for half of the time":  {Reading{CPUSeconds: 15, WaitSeconds: 30, OtherSeconds: 0.5, CPUs: 2, Cores: 2}, false},
 		"its quota, on a host with much work": {Reading{CPUSeconds: 15, WaitSeconds: 25, OtherSeconds: 300, CPUs: 64, Cores: 2}, false},
+		"a notebook under the same quota":     {Reading{CPUSeconds: 20, WaitSeconds: 20, OtherSeconds: 20, OtherSecondsUnderQuota: 20, CPUs: 64, Cores: 4}, true},
 		"a moment of work":                    {Reading{CPUSeconds: 0.5, WaitSeconds: 9, OtherSeconds: 19, CPUs: 2, Cores: 2}, false},
 		"a system that shows no waits":        {Reading{CPUSeconds: 5}, false},
 	} {
@@ -52,8 +53,8 @@ func TestWhereAJobWasDone(t *testing.T) {
 func TestAnMPILauncherHasOtherHostsInItsOptionsOrItsAllocation(t *testing.T) {
 	dir := t.TempDir()
 	own, _ := os.Hostname()
-	for name, text := range map[string]string{"one": "# ours\n" + own + " slots=4\nlocalhost\n", "two": own + "\nother-node slots=4\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+	for name, text := range map[string]string{"one": "# ours\n" + own + " slots=4\nlocalhost\n", "two": own + "\nother-node slots=4\n", "solver": ""} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -64,6 +65,11 @@ func TestAnMPILauncherHasOtherHostsInItsOptionsOrItsAllocation(t *testing.T) {
 		"mpirun -np 4 --host localhost,other-node:4 ./solver":     true,
 		"mpirun --mca btl self --hostfile two ./solver":           true,
 		"/opt/bin/mpiexec.hydra -f one ./solver":                  false,
+		"mpirun -genv OMP_NUM_THREADS 1 -f two -n 4 ./solver":     true,
+		"mpirun -env A=1 -f two ./solver":                         true,
+		"mpirun -genv A=1 solver -f two":                          false,
+		"mpirun -n 4 --oversubscribe ./solver -f two":             false,
+		"mpiexec -launcher-exec ./solver -f two ./solver":         true,
 		"mpiexec --machinefile=two ./solver":                      true,
 		"SLURM_JOB_NUM_NODES=1 mpirun ./solver":                   false,
 		"SLURM_JOB_NUM_NODES=4 mpirun ./solver":                   true,

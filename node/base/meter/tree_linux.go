@@ -6,17 +6,19 @@ import (
 	"strings"
 
 	"github.com/prometheus/procfs"
-	"golang.org/x/sys/unix"
 )
 
-// tree finds the processes that have descended from this one since a moment. It reads any other process at most once,
-// because a shared machine may have thousands.
+// tree finds the processes that have descended from this one since a moment, wherever they have gone. It reads any other
+// process at most once, because a shared machine may have thousands.
 type tree struct {
 	fs procfs.FS
-	// command is the child that somebody else waits for.
-	command int
 	// isOurs has each process of the latest listing.
 	isOurs map[int]bool
+	ledger ledger
+	// marker is an entry of the environment that only the command's processes have, or "". It shows an orphan that no
+	// sample has seen with its parent. adopters are this process's ancestors, since only they can adopt one.
+	marker   string
+	adopters map[int]bool
 	// launchers are the MPI launchers whose hosts have been read.
 	launchers     map[int]bool
 	hasOtherHosts bool
@@ -27,13 +29,13 @@ type process struct {
 	stat procfs.ProcStat
 }
 
-// cpuSeconds includes the children that the process has waited for.
-func (p process) cpuSeconds() float64 {
-	return p.stat.CPUTime() + procfs.ProcStat{UTime: uint(p.stat.CUTime), STime: uint(p.stat.CSTime)}.CPUTime()
+func (p process) sighting() sighting {
+	waited := procfs.ProcStat{UTime: uint(p.stat.CUTime), STime: uint(p.stat.CSTime)}
+	return sighting{pid: p.PID, parent: p.stat.PPID, started: p.stat.Starttime, ownSeconds: p.stat.CPUTime(), waitedSeconds: waited.CPUTime()}
 }
 
 // newTree returns nil if /proc is missing, or is that of another namespace.
-func newTree() *tree {
+func newTree(marker string) *tree {
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
 		return nil
@@ -43,40 +45,82 @@ func newTree() *tree {
 	if err != nil || self.PID != os.Getpid() {
 		return nil
 	}
-	t := &tree{fs: fs, isOurs: map[int]bool{}, launchers: map[int]bool{}}
+	t := &tree{fs: fs, isOurs: map[int]bool{}, marker: marker, adopters: map[int]bool{1: true}, launchers: map[int]bool{}}
 	for _, p := range all {
 		t.isOurs[p.PID] = false
+	}
+	for pid := os.Getppid(); pid > 0 && !t.adopters[pid]; pid = parentOf(fs, pid) {
+		t.adopters[pid] = true
 	}
 	return t
 }
 
-// processes returns the tree's present ones, including those that have ended and await their parent.
+// parentOf returns 0 if a process has ended, or is hidden.
+func parentOf(fs procfs.FS, pid int) int {
+	p, err := fs.Proc(pid)
+	if err != nil {
+		return 0
+	}
+	stat, _ := p.Stat()
+	return stat.PPID
+}
+
+// processes returns the tree's present ones, including those that have ended and await their parent. It adds them to the ledger.
 func (t *tree) processes() (ours []process) {
 	all, _ := t.fs.AllProcs() // newTree has read them
 	children, isOurs := map[int][]process{}, make(map[int]bool, len(all))
-	for _, p := range all {
-		if wasOurs, isKnown := t.isOurs[p.PID]; isKnown && !wasOurs {
-			isOurs[p.PID] = false
-		} else if stat, err := p.Stat(); err == nil {
-			children[stat.PPID] = append(children[stat.PPID], process{p, stat})
+	for _, listed := range all {
+		if wasOurs, isKnown := t.isOurs[listed.PID]; isKnown && !wasOurs {
+			isOurs[listed.PID] = false
+		} else if stat, err := listed.Stat(); err != nil {
+			continue
+		} else if p := (process{listed, stat}); t.isOursByItself(p) {
+			ours = append(ours, p)
+		} else {
+			children[stat.PPID] = append(children[stat.PPID], p)
 		}
 	}
-	ours = slices.Clone(children[os.Getpid()])
-	for i := 0; i < len(ours) && i < len(all); i++ {
-		isOurs[ours[i].PID] = true
-		ours = append(ours, children[ours[i].PID]...)
-		t.readHosts(ours[i])
+	var sample []sighting
+	for i := 0; i < len(ours); i++ {
+		p := ours[i]
+		isOurs[p.PID], sample = true, append(sample, p.sighting())
+		ours = append(ours, children[p.PID]...)
+		delete(children, p.PID)
+		t.readHosts(p)
 	}
 	for parent, others := range children {
-		// A process whose parent has just ended may be about to become an orphan of this one, so it is read again.
-		if parentIsOurs, isListed := isOurs[parent]; isListed && !parentIsOurs && parent != os.Getpid() {
+		// A process whose parent has just ended may be about to become an orphan of the command, so it is read again.
+		if _, isListed := isOurs[parent]; isListed {
 			for _, p := range others {
 				isOurs[p.PID] = false
 			}
 		}
 	}
 	t.isOurs = isOurs
+	t.ledger.add(sample)
 	return ours
+}
+
+// isOursByItself reports whether a process belongs to the tree, whether or not its parent does.
+func (t *tree) isOursByItself(p process) bool {
+	if p.stat.PPID == os.Getpid() || t.ledger.knows(p.sighting()) {
+		return true
+	}
+	if t.marker == "" || !t.adopters[p.stat.PPID] {
+		return false
+	}
+	environment, _ := p.Environ() // none if it has ended, or belongs to another user
+	return slices.Contains(environment, t.marker)
+}
+
+// hasOrphan reports whether the latest sample had a process other than the command whose parent is not in the tree.
+func (t *tree) hasOrphan(command int) bool {
+	for pid, a := range t.ledger.live {
+		if !t.isOurs[a.parent] && pid != command {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *tree) readHosts(p process) {
@@ -96,13 +140,4 @@ func (t *tree) readHosts(p process) {
 		return ""
 	}
 	t.hasOtherHosts = t.hasOtherHosts || HasOtherHosts(words, getenv, dir)
-}
-
-// reapOrphans waits for the adopted processes that have ended, which adds their time to that of this process's children.
-func (t *tree) reapOrphans(processes []process) {
-	for _, p := range processes {
-		if p.stat.State == "Z" && p.stat.PPID == os.Getpid() && p.PID != t.command {
-			_, _ = unix.Wait4(p.PID, nil, unix.WNOHANG, nil) // nobody needs its status
-		}
-	}
 }

@@ -43,7 +43,9 @@ func OwnError(paths ...string) string {
 const (
 	// namedException begins the last line of a traceback, and graveError is what a program does not survive.
 	namedException = `^[\w.]+(Error|Exception): `
-	graveError     = `out ?of ?memory|segmentation fault|\bfatal error\b|command not found$`
+	graveError     = `out ?of ?memory|segmentation fault|\bfatal error\b|command not found$|` + shellReport
+	// shellReport matches what bash and dash print of a program that has aborted, or that another signal has made dump its core.
+	shellReport = `\(core dumped\)|^aborted$|: line \d+: \d+ aborted\b`
 )
 
 var (
