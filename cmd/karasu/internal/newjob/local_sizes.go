@@ -7,6 +7,7 @@ import (
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
+	"github.com/karasu-project/karasu/node/advisor/searches"
 	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/wrapper"
@@ -63,9 +64,32 @@ func PlacedByRuns(a *cmdutil.App, job string, launcher *wrapper.Launcher) (*wrap
 	return launcher, err
 }
 
-// Elsewhere returns the settings that a search would have got, had its command been known to work on other machines. It returns nil if
-// they are the same. asked has the labels that the user has given.
-func Elsewhere(a *cmdutil.App, begun *karasuv1.SearchSettings, asked *karasuv1.Workload, launcher *wrapper.Launcher) (*karasuv1.SearchSettings, error) {
+// Relocated returns the settings of a search whose trials have shown the place of its launcher, or nil if they stay the same.
+// asked has the labels that the user has given.
+func Relocated(a *cmdutil.App, begun *karasuv1.SearchSettings, asked *karasuv1.Workload, launcher *wrapper.Launcher) (*karasuv1.SearchSettings, error) {
+	if launcher.MayWorkHere() {
+		return withinCores(a, begun, launcher), nil
+	}
+	return elsewhere(a, begun, asked, launcher)
+}
+
+// withinCores limits a search of ranks to this machine's cores, unless its user has listed the sizes. The labels stay, because its runs have them.
+func withinCores(a *cmdutil.App, begun *karasuv1.SearchSettings, launcher *wrapper.Launcher) *karasuv1.SearchSettings {
+	machineTypes := begun.GetMachineTypes()
+	countsRanks := len(machineTypes) == 1 && searches.CountsRanks(begun.GetWorkload().GetInfrastructure(), machineTypes[0])
+	hasList := len(begun.GetScaleOuts()) > 0 && !begun.GetScaleOutsAssumed() || len(begun.GetConfigurations()) > 0
+	if !countsRanks || hasList {
+		return nil
+	}
+	a.Note("the command has computed on this machine, so its cores limit the sizes")
+	s := proto.CloneOf(begun)
+	s.ScaleOuts = nil
+	assumeSizes(a, s, launcher)
+	return s
+}
+
+// elsewhere returns the settings that a search would have got, had its command been known to work on other machines.
+func elsewhere(a *cmdutil.App, begun *karasuv1.SearchSettings, asked *karasuv1.Workload, launcher *wrapper.Launcher) (*karasuv1.SearchSettings, error) {
 	latest, err := LatestRun(a, asked.GetJob())
 	if err != nil {
 		return nil, err

@@ -249,10 +249,10 @@ func (c searchRunCmd) newRunner(a *cmdutil.App, launcher *wrapper.Launcher, jour
 			uninterrupted.Ctx = ctx
 			return c.move(&uninterrupted, allocated, state.GetSettings())
 		},
-		Relocate: func(ctx context.Context, elsewhere *wrapper.Launcher, begun *karasuv1.SearchSettings) (string, bool, error) {
+		Relocate: func(ctx context.Context, placed *wrapper.Launcher, begun *karasuv1.SearchSettings) (string, bool, error) {
 			uninterrupted := *a
 			uninterrupted.Ctx = ctx
-			return c.relocate(&uninterrupted, elsewhere, begun)
+			return c.relocate(&uninterrupted, placed, begun)
 		},
 	})
 }

@@ -97,7 +97,7 @@ func (c searchRunCmd) replaceSearch(a *cmdutil.App, settings *karasuv1.SearchSet
 
 // relocate is [trials.Options.Relocate].
 func (c searchRunCmd) relocate(a *cmdutil.App, launcher *wrapper.Launcher, begun *karasuv1.SearchSettings) (machineType string, isReplaced bool, _ error) {
-	settings, err := newjob.Elsewhere(a, begun, c.asked.GetWorkload(), launcher)
+	settings, err := newjob.Relocated(a, begun, c.asked.GetWorkload(), launcher)
 	if err != nil || settings == nil {
 		return "", false, err
 	}

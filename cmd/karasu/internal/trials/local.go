@@ -14,7 +14,8 @@ import (
 	"github.com/karasu-project/karasu/optimizer/catalog"
 )
 
-// A search of ranks begins as if its command worked on this machine. The first trial that shows where it works decides that.
+// A search of ranks begins as if its command worked on this machine. It leaves this machine's cores if the first trial that shows
+// a place is idle. That trial may only have waited for a download, so the search returns to them once a trial has computed here.
 
 // showsOtherPlace reports whether a trial is that first one, and contradicts the assumption.
 func (s *situation) showsOtherPlace(t *trial) bool {
@@ -25,13 +26,17 @@ func (s *situation) showsOtherPlace(t *trial) bool {
 	return s.Launcher.MayWorkHere() && isOwnEnding && t.ending.Place() == meter.Elsewhere && !slices.ContainsFunc(s.presentTrials(), hasShownPlace)
 }
 
-// followPlace gives the search the sizes and labels of a command that works elsewhere, if a trial shows that. Its trials stay
+// followPlace gives the search the sizes of the place that a trial shows, and the labels of any other place. Its trials stay
 // ranks. If the search now counts whole machines, the trial has had too little of one, and does not count.
 func (r *Runner) followPlace(ctx context.Context, t *trial) error {
-	if !r.showsOtherPlace(t) {
+	switch {
+	case r.showsOtherPlace(t):
+		r.Launcher = r.Launcher.Elsewhere()
+	case t.ending.Kind == wrapper.Completed && t.ending.Place() == meter.Here && r.Launcher.CountsRanks():
+		r.Launcher = r.Launcher.Here()
+	default:
 		return nil
 	}
-	r.Launcher = r.Launcher.Elsewhere()
 	machineType, isReplaced, err := r.Relocate(ctx, r.Launcher, r.state.GetSettings())
 	if err != nil || !isReplaced {
 		return err

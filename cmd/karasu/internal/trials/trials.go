@@ -50,7 +50,7 @@ type Options struct {
 	// Move is called when the first trial of a Slurm job has settled its machine type. It starts the
 	// search again if that has another, and returns the launcher to continue with.
 	Move func(context.Context, *wrapper.Launcher) (*wrapper.Launcher, error)
-	// Relocate is called when a trial has shown that the command works elsewhere. It starts the search again if its settings
+	// Relocate is called when a trial has shown where the command works. It starts the search again if its settings
 	// assume otherwise. It then returns the search's machine type, or "" if that has several.
 	Relocate func(context.Context, *wrapper.Launcher, *karasuv1.SearchSettings) (machineType string, isReplaced bool, _ error)
 }
