@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// pythonPool computes for some seconds, and then waits for a pool with the default start method.
+// pythonPool computes for some seconds, and then waits for a pool with the default start method since Python 3.14.
+// The cluster has Debian's Python, which may be older.
 const pythonPool = `
 import multiprocessing, os, time
 def compute(seconds):
@@ -15,7 +16,8 @@ def compute(seconds):
 if __name__ == "__main__":
     compute(%d)
     if seconds := %d:
-        with multiprocessing.Pool(8, os.nice, [19]) as pool: pool.map(compute, [seconds] * 8, 1)
+        with multiprocessing.get_context("forkserver").Pool(8, os.nice, [19]) as pool:
+            pool.map(compute, [seconds] * 8, 1)
 `
 
 // TestSlurmIdleCores needs two cores to itself, because accounting measures real CPU time.
