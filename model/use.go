@@ -10,6 +10,8 @@ type Use struct {
 	PeakBytes float64
 	// HadSeveralNodes is true if the run had more than one node. Its source may then have seen only the first.
 	HadSeveralNodes bool
+	// IsPartial is true if some process was never waited for, such as an orphan. CPUSeconds is then only a lower bound.
+	IsPartial bool
 }
 
 const (
@@ -27,7 +29,11 @@ func (u Use) IsKnown() bool { return u.CPUSeconds > 0 || u.PeakBytes > 0 }
 
 // Or fills in the unknown figures from another source of the same run.
 func (u Use) Or(other Use) Use {
-	return Use{cmp.Or(u.CPUSeconds, other.CPUSeconds), cmp.Or(u.PeakBytes, other.PeakBytes), u.HadSeveralNodes || other.HadSeveralNodes}
+	if u.CPUSeconds == 0 {
+		u.CPUSeconds, u.IsPartial = other.CPUSeconds, other.IsPartial
+	}
+	u.PeakBytes, u.HadSeveralNodes = cmp.Or(u.PeakBytes, other.PeakBytes), u.HadSeveralNodes || other.HadSeveralNodes
+	return u
 }
 
 // Validate checks that both figures are finite, and not negative.
@@ -41,9 +47,9 @@ func (u Use) Validate() error {
 	return nil
 }
 
-// BusyCores returns the mean number of cores that the run kept busy, or 0 if that is unknown.
+// BusyCores returns the mean number of cores that the run kept busy, or 0 if that is unknown. A lower bound would pass for idle cores.
 func (r Run) BusyCores() float64 {
-	if r.RuntimeSeconds == 0 || r.Use.CPUSeconds < MinBusyCores*r.RuntimeSeconds {
+	if r.RuntimeSeconds == 0 || r.Use.IsPartial || r.Use.CPUSeconds < MinBusyCores*r.RuntimeSeconds {
 		return 0
 	}
 	return r.Use.CPUSeconds / r.RuntimeSeconds
@@ -52,7 +58,7 @@ func (r Run) BusyCores() float64 {
 // Shown returns the busy cores and the peak memory that may be presented as the job's. A source that has missed its CPU time
 // has missed its memory too.
 func (r Run) Shown() (busyCores, peakBytes float64) {
-	if r.Use.CPUSeconds > 0 && r.BusyCores() == 0 {
+	if r.Use.CPUSeconds > 0 && r.BusyCores() == 0 && !r.Use.IsPartial {
 		return 0, 0
 	}
 	return r.BusyCores(), r.Use.PeakBytes
@@ -71,6 +77,3 @@ func (r Run) BusyCoresOfOneNode(node Resources) float64 {
 // IdleShare is the share of its cores below which a job cannot use more. Leaving half of them idle is common, for memory
 // bandwidth or because Slurm counts both threads of a core.
 const IdleShare = 0.25
-
-// MaxBusyShare is the share of its cores or slots that a job can use if half of them give nearly the same runtime. It has a margin for noise.
-const MaxBusyShare = 0.65

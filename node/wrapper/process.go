@@ -23,6 +23,9 @@ const (
 	exitSignal    = 128
 )
 
+// shell runs a script that names no interpreter.
+const shell = "/bin/sh"
+
 var stopSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
 
 // ending is how a command ended.
@@ -31,6 +34,8 @@ type ending struct {
 	code    int
 	result  karasuv1.RunResult
 	note    string
+	// diedOfInterrupt is true if SIGINT has ended the command, and no exit of its own.
+	diedOfInterrupt bool
 	// onSlurm is the ending of a job that Slurm has measured, or nil.
 	onSlurm *Ending
 	// local is as in [Ending].
@@ -101,7 +106,11 @@ func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall
 		p.printed = new(databricksRun)
 		cmd.Stdout = io.MultiWriter(p.printed, cmp.Or(j.Stdout, io.Discard))
 	}
-	if err := cmd.Start(); err != nil {
+	err := cmd.Start()
+	if lacksInterpreter := errors.Is(err, syscall.ENOEXEC); lacksInterpreter && argv[0] != shell { // as in execvp(3)
+		return j.start(ctx, slices.Concat([]string{shell, cmd.Path}, argv[1:]), env, attributes)
+	}
+	if err != nil {
 		j.Note("cannot start the command: %v", err)
 		end := ending{code: exitCannotRun, result: karasuv1.RunResult_RUN_RESULT_EXCUSED, note: "the command did not start"}
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
@@ -144,6 +153,7 @@ func (p *process) ending(stopped bool) ending {
 func ended(state *os.ProcessState, stopped bool) ending {
 	end := ending{started: true, code: state.ExitCode(), result: karasuv1.RunResult_RUN_RESULT_SUCCEEDED}
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		end.diedOfInterrupt = status.Signal() == syscall.SIGINT
 		end.code, stopped = exitSignal+int(status.Signal()), stopped || slices.Contains(stopSignals, os.Signal(status.Signal()))
 	}
 	switch {

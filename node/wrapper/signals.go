@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"slices"
 	"syscall"
+	"time"
 )
 
 type signalQueue chan os.Signal
@@ -74,4 +75,16 @@ func catchSignals(ctx context.Context) signalQueue {
 		}
 	}
 	return queue
+}
+
+// PassOnInterrupt ends the process by SIGINT if that has ended the job's command, and otherwise returns. A shell takes any exit
+// code to mean that its command has dealt with Ctrl-C, and would go on with its script. No signal ends a container's first process.
+func (j *Job) PassOnInterrupt() {
+	if !j.diedOfInterrupt || os.Getpid() == 1 {
+		return
+	}
+	signal.Reset(syscall.SIGINT)
+	if kill(os.Getpid(), syscall.SIGINT) == nil {
+		time.Sleep(time.Second) // another thread may take the signal
+	}
 }

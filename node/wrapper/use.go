@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/karasu-project/karasu/model"
-	"github.com/karasu-project/karasu/node/base/machine"
 	"github.com/karasu-project/karasu/node/base/meter"
 	"github.com/karasu-project/karasu/node/platform/slurm"
 	"github.com/karasu-project/karasu/optimizer/catalog"
@@ -72,25 +71,9 @@ func (e Ending) Use(size model.Configuration) model.Use {
 	case e.Slurm != nil:
 		return useOf(e.Slurm)
 	case e.Place() == meter.Here && fitsOneMachine:
-		use := model.Use{CPUSeconds: e.Local.CPUSeconds, PeakBytes: e.Local.PeakBytes}
-		// A lower bound can show that cores were busy, but never that they were idle.
-		if seemsIdle := use.CPUSeconds <= model.MaxBusyShare*coresOf(size)*e.Seconds(); seemsIdle && e.Local.IsPartial {
-			use.CPUSeconds = 0
-		}
-		return use
+		return model.Use{CPUSeconds: e.Local.CPUSeconds, PeakBytes: e.Local.PeakBytes, IsPartial: e.Local.IsPartial}
 	}
 	return model.Use{}
-}
-
-// coresOf returns those of a size that fits this machine.
-func coresOf(size model.Configuration) float64 {
-	if part, isPart := catalog.ParsePart(size.MachineType); isPart {
-		return float64(size.ScaleOut * part.CPUs)
-	}
-	if catalog.IsUnit(size.MachineType) {
-		return float64(size.ScaleOut)
-	}
-	return float64(machine.This().CPUs)
 }
 
 func useOf(r *slurm.Record) model.Use {

@@ -86,6 +86,8 @@ type Job struct {
 	baselineFromSearch bool
 	// unavailable are the machine types that this run cannot get.
 	unavailable []string
+	// diedOfInterrupt is as in the [ending] of [Job.Run].
+	diedOfInterrupt bool
 	// simulatedSleep lets a test set the wall clock ahead.
 	simulatedSleep time.Duration
 }
@@ -126,7 +128,9 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	ctx = context.WithoutCancel(ctx) // an interrupted job is reported too
 	restoreInput := markInput(j.Stdin)
 	end := j.execute(ctx, a, signals)
-	return j.repeatIfNeeded(ctx, a, end, signals, restoreInput).code, nil
+	end = j.repeatIfNeeded(ctx, a, end, signals, restoreInput)
+	j.diedOfInterrupt = end.diedOfInterrupt
+	return end.code, nil
 }
 
 // detaches is as in [command], unless the user has stated it.

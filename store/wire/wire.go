@@ -60,12 +60,12 @@ func FromUse(u model.Use) *karasuv1.RunUse {
 	if !u.IsKnown() {
 		return nil
 	}
-	return &karasuv1.RunUse{CpuSeconds: u.CPUSeconds, PeakBytes: u.PeakBytes, SeveralNodes: u.HadSeveralNodes}
+	return &karasuv1.RunUse{CpuSeconds: u.CPUSeconds, PeakBytes: u.PeakBytes, SeveralNodes: u.HadSeveralNodes, CpuIsPartial: u.IsPartial}
 }
 
 // ToUse reverses [FromUse]. It validates nothing.
 func ToUse(m *karasuv1.RunUse) model.Use {
-	return model.Use{CPUSeconds: m.GetCpuSeconds(), PeakBytes: m.GetPeakBytes(), HadSeveralNodes: m.GetSeveralNodes()}
+	return model.Use{CPUSeconds: m.GetCpuSeconds(), PeakBytes: m.GetPeakBytes(), HadSeveralNodes: m.GetSeveralNodes(), IsPartial: m.GetCpuIsPartial()}
 }
 
 func fromBilling(b model.Billing) *karasuv1.RunBilling {

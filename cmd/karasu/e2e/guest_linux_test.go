@@ -198,6 +198,21 @@ func TestALateReaderHidesNoCrashOfATrial(t *testing.T) {
 	}
 }
 
+func TestCtrlCEndsAScriptAroundKarasu(t *testing.T) {
+	t.Parallel()
+	o, environment := hostOfGuests(t)
+	// As a terminal does, the job interrupts its whole process group. It has no line that names its interpreter.
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "job"), []byte("echo started; kill -INT 0; sleep 5"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command("env", "--default-signal=INT", "bash", "-c", `"$0" run --job loop --baseline 1xrank -- ./job {ranks}; echo went on`, o.program)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = dir, append(os.Environ(), environment...), &syscall.SysProcAttr{Setsid: true}
+	if out, _ := cmd.Output(); string(out) != "started\n" {
+		t.Errorf("the script has printed %q", out)
+	}
+}
+
 func TestOrphansNeverExhaustAJobsProcesses(t *testing.T) {
 	t.Parallel()
 	// It leaves 2,500 orphans in five seconds.

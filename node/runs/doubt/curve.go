@@ -148,6 +148,9 @@ func (c curve) beatsStoppedSize(points []model.Point) bool {
 }
 
 func (c curve) compare(from, to int) string {
+	if c[to].IsBound() {
+		return fmt.Sprintf("%s, which was stopped, is at most %.2f times as fast as %s", c[to].Configuration, c.speedUp(from, to), c[from].Configuration)
+	}
 	return fmt.Sprintf("%s is %.2f times as fast as %s", c[to].Configuration, c.speedUp(from, to), c[from].Configuration)
 }
 

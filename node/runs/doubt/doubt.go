@@ -122,7 +122,11 @@ func (d Doubt) Key() string { return cmp.Or(d.Source.Key(), string(d.Kind)) }
 // ID identifies the doubt among those of all workloads.
 func (d Doubt) ID(w model.Workload) string { return model.OriginID(w.Identity() + d.Key()) }
 
+// maxBusyShare is the share of its slots that a job can use if half of them give nearly the same runtime,
+// which is minSpeedUp / 2, with a margin for noise.
+const maxBusyShare = 0.65
+
 // ExplainsFlatCurve reports whether the log of a job's largest size shows that it had too few tasks for its slots.
 func ExplainsFlatCurve(busyShare float64) bool {
-	return busyShare > 0 && busyShare <= model.MaxBusyShare
+	return busyShare > 0 && busyShare <= maxBusyShare
 }

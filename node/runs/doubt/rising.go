@@ -67,6 +67,9 @@ func hasAtLeast(p, other model.Point) bool {
 
 func slowdownOf(slow, fast model.Point, slowdown float64) Doubt {
 	finding := fmt.Sprintf("a larger size is far slower: %s takes %.1f times as long as %s", slow.Configuration, slowdown, fast.Configuration)
+	if slow.IsBound() {
+		finding = fmt.Sprintf("a larger size is far slower or has hung: %s was stopped after %.1f times the runtime of %s", slow.Configuration, slowdown, fast.Configuration)
+	}
 	return Doubt{Kind: Rising, Finding: finding}
 }
 

@@ -37,7 +37,7 @@ func FixedBusyCores(runs []model.Run, nodeOf func(model.Configuration) model.Res
 		return 0
 	}
 	most := slices.Max(busy)
-	if leavesIdle, ignoresSize := most <= model.MaxBusyShare*slices.Max(cores), most > EqualRatio*slices.Min(cores); !leavesIdle && !ignoresSize {
+	if leavesIdle, ignoresSize := most <= maxBusyShare*slices.Max(cores), most > EqualRatio*slices.Min(cores); !leavesIdle && !ignoresSize {
 		return 0
 	}
 	return most

@@ -3116,9 +3116,11 @@ type SearchState struct {
 	UncomparedBaseline *Configuration `protobuf:"bytes,150,opt,name=uncompared_baseline,json=uncomparedBaseline,proto3" json:"uncompared_baseline,omitempty"`
 	// The unit in which the answer states costs: usd, billing-hours, gpu-hours or core-hours. Where the objective is
 	// core-hours for lack of prices, its values remain core hours, although billing hours may rank the sizes.
-	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CostUnit string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	// The time after which the job's command has given up by itself in a trial, or 0. It counts like a target.
+	OwnLimitSeconds float64 `protobuf:"fixed64,221,opt,name=own_limit_seconds,json=ownLimitSeconds,proto3" json:"own_limit_seconds,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SearchState) Reset() {
@@ -3366,6 +3368,13 @@ func (x *SearchState) GetCostUnit() string {
 		return x.CostUnit
 	}
 	return ""
+}
+
+func (x *SearchState) GetOwnLimitSeconds() float64 {
+	if x != nil {
+		return x.OwnLimitSeconds
+	}
+	return 0
 }
 
 // CloseCall is a comparison that decides a search's result, and is within the noise between runs.
@@ -5007,9 +5016,11 @@ type RecommendResponse struct {
 	// The peers' records of the job's program have not all arrived yet.
 	ProgramArriving bool `protobuf:"varint,133,opt,name=program_arriving,json=programArriving,proto3" json:"program_arriving,omitempty"`
 	// As in SearchState.
-	CostUnit      string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CostUnit string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
+	// The time after which the job's command has given up by itself in a trial, or 0. It counts like a target.
+	OwnLimitSeconds float64 `protobuf:"fixed64,221,opt,name=own_limit_seconds,json=ownLimitSeconds,proto3" json:"own_limit_seconds,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
@@ -5355,6 +5366,13 @@ func (x *RecommendResponse) GetCostUnit() string {
 		return x.CostUnit
 	}
 	return ""
+}
+
+func (x *RecommendResponse) GetOwnLimitSeconds() float64 {
+	if x != nil {
+		return x.OwnLimitSeconds
+	}
+	return 0
 }
 
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
@@ -7404,7 +7422,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\v_core_hoursB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hours\"\x8d\v\n" +
+	"_gpu_hours\"\xba\v\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -7445,7 +7463,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x15unmeasured_neighbours\x18\x83\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12.\n" +
 	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\x12J\n" +
 	"\x13uncompared_baseline\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x12uncomparedBaseline\x12\x1c\n" +
-	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\"\xbe\x02\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x12+\n" +
+	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSeconds\"\xbe\x02\n" +
 	"\tCloseCall\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
@@ -7573,7 +7592,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tobjection\x18\a \x01(\tR\tobjection\x12 \n" +
 	"\fis_in_script\x18\b \x01(\bR\n" +
 	"isInScript\x12\x14\n" +
-	"\x05notes\x18\t \x03(\tR\x05notes\"\x8d\x0f\n" +
+	"\x05notes\x18\t \x03(\tR\x05notes\"\xba\x0f\n" +
 	"\x11RecommendResponse\x12*\n" +
 	"\x06answer\x18\xdc\x01 \x01(\v2\x11.karasu.v1.AnswerR\x06answer\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -7631,7 +7650,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"close_call\x18\x83\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12*\n" +
 	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArriving\x12\x1c\n" +
-	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnitB\a\n" +
+	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x12+\n" +
+	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSecondsB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +

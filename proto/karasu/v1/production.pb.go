@@ -388,7 +388,9 @@ type RunUse struct {
 	// The most memory that they held on one node.
 	PeakBytes float64 `protobuf:"fixed64,2,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
 	// The run had more than one node, so its source may have seen only the first.
-	SeveralNodes  bool `protobuf:"varint,3,opt,name=several_nodes,json=severalNodes,proto3" json:"several_nodes,omitempty"`
+	SeveralNodes bool `protobuf:"varint,3,opt,name=several_nodes,json=severalNodes,proto3" json:"several_nodes,omitempty"`
+	// Some process was never waited for, such as an orphan, so cpu_seconds is only a lower bound.
+	CpuIsPartial  bool `protobuf:"varint,4,opt,name=cpu_is_partial,json=cpuIsPartial,proto3" json:"cpu_is_partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +442,13 @@ func (x *RunUse) GetPeakBytes() float64 {
 func (x *RunUse) GetSeveralNodes() bool {
 	if x != nil {
 		return x.SeveralNodes
+	}
+	return false
+}
+
+func (x *RunUse) GetCpuIsPartial() bool {
+	if x != nil {
+		return x.CpuIsPartial
 	}
 	return false
 }
@@ -571,13 +580,14 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"cpuSeconds\x12\x12\n" +
 	"\x04cpus\x18\x11 \x01(\rR\x04cpus\x12\x14\n" +
 	"\x05tasks\x18\x12 \x01(\rR\x05tasks\x12\x15\n" +
-	"\x06job_id\x18\x13 \x01(\tR\x05jobId\"m\n" +
+	"\x06job_id\x18\x13 \x01(\tR\x05jobId\"\x93\x01\n" +
 	"\x06RunUse\x12\x1f\n" +
 	"\vcpu_seconds\x18\x01 \x01(\x01R\n" +
 	"cpuSeconds\x12\x1d\n" +
 	"\n" +
 	"peak_bytes\x18\x02 \x01(\x01R\tpeakBytes\x12#\n" +
-	"\rseveral_nodes\x18\x03 \x01(\bR\fseveralNodes\"\xbc\x01\n" +
+	"\rseveral_nodes\x18\x03 \x01(\bR\fseveralNodes\x12$\n" +
+	"\x0ecpu_is_partial\x18\x04 \x01(\bR\fcpuIsPartial\"\xbc\x01\n" +
 	"\rRequestAdvice\x12\x19\n" +
 	"\bpeak_mib\x18\x01 \x01(\rR\apeakMib\x12\x1d\n" +
 	"\n" +

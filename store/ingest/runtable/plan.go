@@ -70,6 +70,7 @@ func Columns() []Column {
 		Column{cpuColumn, false, "the CPU time of all of the run's processes, in seconds"},
 		Column{peakColumn, false, "the most memory that they held on one node, in bytes"},
 		Column{severalNodesColumn, false, "true if those figures are of a run on more than one node"},
+		Column{partialColumn, false, "true if the CPU time is only a lower bound"},
 		Column{"run_lacked_memory", false, "true if a failed run is known to have run out of memory"},
 		Column{"run_gpu_model", false, "the run's model of GPU, which shows whether a job mixes several on one machine type"},
 		Column{"run_allocation", false, "the nodes, CPUs and GPUs from which the run's size is derived, as karasu export writes them"},

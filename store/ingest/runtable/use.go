@@ -14,7 +14,7 @@ import (
 )
 
 // The columns in which an export has a run's [model.Use].
-const cpuColumn, peakColumn, severalNodesColumn = "run_cpu_s", "run_peak_bytes", "run_several_nodes"
+const cpuColumn, peakColumn, severalNodesColumn, partialColumn = "run_cpu_s", "run_peak_bytes", "run_several_nodes", "run_cpu_partial"
 
 // sacctCPUKey and sacctPeakKey are those of a dump. Only steps have the second.
 const sacctCPUKey, sacctPeakKey = "totalcpu", "maxrss"
@@ -36,9 +36,14 @@ func (p *plan) exportedUse(record []string) (use model.Use, err error) {
 			}
 		}
 	}
-	if s := p.get(record, severalNodesColumn); !units.IsNull(s) {
-		if use.HadSeveralNodes, err = parseBool(s); err != nil {
-			return use, field(severalNodesColumn, err)
+	for _, c := range []struct {
+		name string
+		fact *bool
+	}{{severalNodesColumn, &use.HadSeveralNodes}, {partialColumn, &use.IsPartial}} {
+		if s := p.get(record, c.name); !units.IsNull(s) {
+			if *c.fact, err = parseBool(s); err != nil {
+				return use, field(c.name, err)
+			}
 		}
 	}
 	return use, nil

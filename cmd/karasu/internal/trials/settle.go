@@ -170,7 +170,7 @@ func (s *situation) excuse(t *trial, kind wrapper.EndingKind, why string) error 
 	case wrapper.NotStarted:
 		return s.refuse(t, why)
 	case disturbed:
-		s.remark("other work on this machine slowed the trial on %s, so it is repeated", c)
+		s.remark("other work on this machine slowed the trial on %s, so it does not count", c)
 		return nil
 	case speedless:
 		return s.skipSpeedless(t, why)

@@ -107,6 +107,7 @@ func (c RunCmd) Run(a *cmdutil.App, parsed *kong.Context) error {
 		return notStarted(a, job, err, parsed.Args)
 	}
 	a.NoteOtherHistory() // the exit skips what follows other commands
+	job.PassOnInterrupt()
 	a.Parser.Exit(code)
 	return nil
 }
