@@ -77,7 +77,7 @@ func (g guest) run(t *testing.T, environment []string, prefix ...string) (v visi
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer release.Close()
+	defer func() { _ = release.Close() }()
 	words := slices.Concat(prefix, []string{"sh", "job.sh", "{ranks}"})
 	cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), environment...)
@@ -108,11 +108,11 @@ func (g guest) run(t *testing.T, environment []string, prefix ...string) (v visi
 }
 
 func (g guest) read(pipe *os.File, closesEarly bool, others io.Writer) (own []string) {
-	defer pipe.Close()
+	defer func() { _ = pipe.Close() }()
 	_ = pipe.SetReadDeadline(time.Now().Add(2 * waitLimit))
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		if !strings.HasPrefix(lines.Text(), "j ") {
-			fmt.Fprintln(others, lines.Text())
+			_, _ = fmt.Fprintln(others, lines.Text())
 			continue
 		}
 		if own = append(own, lines.Text()); len(own) == 1 && closesEarly {
@@ -127,8 +127,8 @@ func (g guest) read(pipe *os.File, closesEarly bool, others io.Writer) (own []st
 // awaitGuest returns the exit code that a shell would see. It signals a job that asks for that.
 func awaitGuest(t *testing.T, cmd *exec.Cmd) int {
 	t.Helper()
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	ended := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(ended) }()
 	for limit := time.After(waitLimit); ; {
 		select {
 		case <-ended:

@@ -91,7 +91,9 @@ func (s standIn) searchByHand(o *organisation, job string, trials int) {
 		if code != 0 {
 			return
 		}
-		configuration := strings.NewReplacer("KARASU_NODES=", "", "\nKARASU_MACHINE_TYPE=", "x", "\n", "").Replace(out)
+		var nodes, machineType string
+		_, _ = fmt.Sscanf(out, "KARASU_NODES=%s\nKARASU_MACHINE_TYPE=%s", &nodes, &machineType)
+		configuration := nodes + "x" + machineType
 		r := s.rows[slices.IndexFunc(s.rows, func(r row) bool { return r.configuration == configuration })]
 		report := []string{"search", "report", "--job", job, "--config", configuration, "--runtime", fmt.Sprintf("%.3f", max(r.runtime, 1))}
 		if r.outcome != "ok" {

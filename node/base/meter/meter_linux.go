@@ -177,17 +177,17 @@ func (m *Meter) Stop(state *os.ProcessState) Reading {
 // kernelsReading has the CPU time that the kernel has added up. In production, this process may have other children, such
 // as a personal daemon, so only the command's own figures count.
 func (m *Meter) kernelsReading(state *os.ProcessState) Reading {
-	r, largestKiB := Reading{PeakBytes: m.peakBytes}, int64(0)
+	r, largestKiB := Reading{PeakBytes: m.peakBytes}, 0.0
 	if m.isOfTrial {
-		r.CPUSeconds, largestKiB = m.secondsWithOrphans()-m.reapedBefore, int64(usageOf(unix.RUSAGE_CHILDREN).Maxrss)
+		r.CPUSeconds, largestKiB = m.secondsWithOrphans()-m.reapedBefore, float64(usageOf(unix.RUSAGE_CHILDREN).Maxrss)
 	} else if state != nil {
 		usage, _ := state.SysUsage().(*syscall.Rusage) // Linux has no other type
-		r.CPUSeconds, largestKiB = (state.UserTime() + state.SystemTime()).Seconds(), int64(usage.Maxrss)
+		r.CPUSeconds, largestKiB = (state.UserTime() + state.SystemTime()).Seconds(), float64(usage.Maxrss)
 	}
 	// The kernel knows the peak of the largest process, but each inherits that of this one.
 	const bytesPerKiB = 1024
-	if largestKiB > int64(usageOf(unix.RUSAGE_SELF).Maxrss) {
-		r.PeakBytes = max(r.PeakBytes, bytesPerKiB*float64(largestKiB))
+	if largestKiB > float64(usageOf(unix.RUSAGE_SELF).Maxrss) {
+		r.PeakBytes = max(r.PeakBytes, bytesPerKiB*largestKiB)
 	}
 	return r
 }
