@@ -53,7 +53,7 @@ func (s sizeStep) use(unit slurm.Unit) use {
 		return useUnknown
 	case after >= clearlyBusier*before:
 		return used
-	case b.Nodes > max(b.TaskNodes, 1), after < model.MinSeenCores: // Slurm does not see ranks that ssh has started, or every pool
+	case b.Nodes > max(b.TaskNodes, 1): // Slurm does not see ranks that ssh has started
 		return useUnknown
 	}
 	return unused
@@ -78,7 +78,7 @@ func (s series) leavesCoresIdle(t SizedEnding) bool {
 	if asksForFewer { // only its CPU time can show that it starts further threads
 		return busy < needed*float64(t.Size)
 	}
-	return busy >= model.MinSeenCores && busy < needed // Slurm may see only the first node
+	return busy > 0 && busy < needed // Slurm may see only the first node
 }
 
 // mayUseOneGPU reports whether the CPUs that a step has added with its GPUs could explain its speed-up.
