@@ -6,18 +6,18 @@ import (
 	"testing"
 )
 
-// pythonPool computes for some seconds, and then waits for a pool with the default start method since Python 3.14.
-// The cluster has Debian's Python, which may be older.
+// pythonPool waits some seconds for a pool, and then computes. Its start method is the default since Python 3.14, which the
+// cluster may not have.
 const pythonPool = `
 import multiprocessing, os, time
 def compute(seconds):
     end = time.monotonic() + seconds
     while time.monotonic() < end: pass
 if __name__ == "__main__":
-    compute(%d)
     if seconds := %d:
         with multiprocessing.get_context("forkserver").Pool(8, os.nice, [19]) as pool:
             pool.map(compute, [seconds] * 8, 1)
+    compute(%d)
 `
 
 // TestSlurmIdleCores needs two cores to itself, because accounting measures real CPU time.
@@ -39,10 +39,10 @@ func TestSlurmIdleCores(t *testing.T) {
 		u.search("--efficiency 70% -- sbatch md.sh").ends(0, "in doubt")
 		u.begin("run --job md --dry-run -- sbatch md.sh").ends(0, "md on 16xbatch-1cpu")
 	})
-	// Slurm misses the workers of a pool, unless their parent has waited for them.
+	// Slurm misses the workers of a pool, unless a sample has seen them. These end before the first one.
 	for name, poolSeconds := range map[string]int{"pool": 24, "no-pool": 0} {
 		c.user(name, func(t *testing.T, u *slurmUser) {
-			writeFile(t, u.dir, "job.py", fmt.Sprintf(pythonPool, 62-poolSeconds, poolSeconds))
+			writeFile(t, u.dir, "job.py", fmt.Sprintf(pythonPool, poolSeconds, 62-poolSeconds))
 			u.script("#SBATCH --cpus-per-task=8", "python3 job.py")
 			out := ""
 			for range 3 {
