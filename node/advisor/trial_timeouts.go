@@ -25,7 +25,9 @@ func (t *evidence) exceedsOwnLimit(seconds float64) bool {
 // own time limit, if the search has skipped too much or would give up. The sizes below all of them count only in the second
 // case, since most jobs are slower there. Otherwise it returns the advised trial.
 func (t *evidence) orBetweenTimeouts(advised policy.Trial, p *search.Problem) policy.Trial {
-	if t.advising() || !t.capabilities().JobModel || len(t.claims) > 0 || !t.neverCompleted() || t.gate.OwnLimitSeconds() == 0 {
+	choosesOnlyTrial := !t.advising() && t.capabilities().JobModel && len(t.claims) == 0
+	hasAlwaysGivenUp := t.neverCompleted() && t.gate.OwnLimitSeconds() > 0
+	if !choosesOnlyTrial || !hasAlwaysGivenUp {
 		return advised
 	}
 	next, farthest, attempted := advised, 0.0, t.job.AttemptedSizes()

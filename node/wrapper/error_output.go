@@ -35,7 +35,11 @@ func (t *Trial) ErrorsFile() string { return t.path(errorsFile) }
 func isOneLog(a, b *os.File) bool {
 	first, firstErr := a.Stat()
 	second, secondErr := b.Stat()
-	return firstErr == nil && secondErr == nil && os.SameFile(first, second) && first.Mode()&fs.ModeCharDevice == 0
+	if firstErr != nil || secondErr != nil {
+		return false
+	}
+	mayBeTerminal := first.Mode()&fs.ModeCharDevice != 0
+	return os.SameFile(first, second) && !mayBeTerminal
 }
 
 // errorOutput copies a pipe to a destination.

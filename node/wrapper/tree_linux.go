@@ -27,7 +27,8 @@ func reapOrphans(command int, spares sparing) {
 	all, _ := processes()
 	for _, p := range all {
 		isHelper := spares == sparesOwnGroup && p.group == unix.Getpgrp()
-		if p.parent == os.Getpid() && p.state == zombie && p.pid != command && !isHelper {
+		isEndedChild := p.parent == os.Getpid() && p.state == zombie
+		if isEndedChild && p.pid != command && !isHelper {
 			_, _ = unix.Wait4(p.pid, nil, unix.WNOHANG, nil) // nobody needs its status
 		}
 	}

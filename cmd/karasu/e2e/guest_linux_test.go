@@ -166,7 +166,7 @@ func hostOfGuests(t *testing.T) (*organisation, []string) {
 	o.start()
 	adopter, err := exec.Command("perl", "-e", `$parent = $$; exit if fork; for (1 .. 400) { last if getppid != $parent; select undef, undef, undef, 0.05 } print getppid`).Output()
 	if err != nil {
-		t.Skip("needs perl: ", err)
+		t.Fatal("needs perl: ", err)
 	}
 	return o, []string{"KARASU_HOME=" + o.home, "ADOPTER=" + string(adopter)}
 }

@@ -81,8 +81,11 @@ func countValues(option string, next []string, dir string) int {
 
 // isProgram reports whether a word is the path of an executable file. A bare name may be a value, such as ssh.
 func isProgram(word, dir string) bool {
+	if isBareName := !strings.Contains(word, "/"); isBareName {
+		return false
+	}
 	info, err := os.Stat(pathIn(dir, word))
-	return strings.Contains(word, "/") && err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+	return err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
 }
 
 func pathIn(dir, path string) string {

@@ -72,9 +72,13 @@ func (t *tree) processes() (ours []process) {
 	for _, listed := range all {
 		if wasOurs, isKnown := t.isOurs[listed.PID]; isKnown && !wasOurs {
 			isOurs[listed.PID] = false
-		} else if stat, err := listed.Stat(); err != nil {
 			continue
-		} else if p := (process{listed, stat}); t.isOursByItself(p) {
+		}
+		stat, err := listed.Stat()
+		if err != nil { // it has ended
+			continue
+		}
+		if p := (process{listed, stat}); t.isOursByItself(p) {
 			ours = append(ours, p)
 		} else {
 			children[stat.PPID] = append(children[stat.PPID], p)

@@ -173,18 +173,18 @@ func sizeAsTrials(plan *platform.Plan, searched wrapper.Searched, machines *cata
 // only older runs can show where that unit has come from, so it returns those too.
 func recentRuns(a *cmdutil.App, name string) ([]model.Run, error) {
 	const maxRuns = 200
-	runs, err := countedRuns(a, name, maxRuns)
+	runs, total, err := countedRuns(a, name, maxRuns)
 	showsUnit := func(r model.Run) bool {
 		return !job.IsProduction(r.Origin) || !catalog.IsPart(r.Configuration.MachineType)
 	}
-	if len(runs) > 0 && !slices.ContainsFunc(runs, showsUnit) {
-		return countedRuns(a, name, 0)
+	if hasOlderRuns := total > maxRuns; hasOlderRuns && len(runs) > 0 && !slices.ContainsFunc(runs, showsUnit) {
+		runs, _, err = countedRuns(a, name, 0)
 	}
 	return runs, err
 }
 
-// countedRuns returns those of a job's latest runs that count. A limit of 0 is none.
-func countedRuns(a *cmdutil.App, name string, limit uint32) (runs []model.Run, _ error) {
+// countedRuns returns those of a job's latest runs that count, and the number of all its runs. A limit of 0 is none.
+func countedRuns(a *cmdutil.App, name string, limit uint32) (runs []model.Run, total uint32, _ error) {
 	page, err := cmdutil.Call(a, cmdutil.Daemon.ListRuns, &karasuv1.ListRunsRequest{Job: name, Limit: limit})
 	for _, m := range page.GetRuns() {
 		if m.GetIgnored() == "" {
@@ -192,7 +192,7 @@ func countedRuns(a *cmdutil.App, name string, limit uint32) (runs []model.Run, _
 			runs = append(runs, run)
 		}
 	}
-	return runs, err
+	return runs, page.GetTotal(), err
 }
 
 // frameworkOf returns the framework that was given, or else that of the job's latest run.
