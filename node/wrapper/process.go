@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"syscall"
 
@@ -107,7 +108,7 @@ func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall
 		cmd.Stdout = io.MultiWriter(p.printed, cmp.Or(j.Stdout, io.Discard))
 	}
 	err := cmd.Start()
-	if lacksInterpreter := errors.Is(err, syscall.ENOEXEC); lacksInterpreter && argv[0] != shell { // as in execvp(3)
+	if lacksInterpreter := errors.Is(err, syscall.ENOEXEC) && isText(cmd.Path, j.dir); lacksInterpreter {
 		return j.start(ctx, slices.Concat([]string{shell, cmd.Path}, argv[1:]), env, attributes)
 	}
 	if err != nil {
@@ -123,6 +124,21 @@ func (j *Job) start(ctx context.Context, argv, env []string, attributes *syscall
 		close(p.done)
 	}()
 	return p, ending{started: true}
+}
+
+// isText tells a script from a program for another machine by its beginning, as shells do. A relative path is one in dir.
+func isText(path, dir string) bool {
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	f, err := os.Open(filepath.Clean(path))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // it is only read
+	const sampleBytes = 80
+	head, err := io.ReadAll(io.LimitReader(f, sampleBytes))
+	return err == nil && !slices.Contains(head, 0)
 }
 
 // state is nil unless the process, which may be nil, has ended.
