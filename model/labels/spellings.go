@@ -77,6 +77,9 @@ func withoutFramework(algorithm, framework string) string {
 	return algorithm
 }
 
+// NormalFramework returns one name for all built-in spellings of a label's framework. No alias changes it.
+func (l Label) NormalFramework() string { return normalFramework(l.Framework) }
+
 // NormalAlgorithm returns one name for all built-in spellings of a label's algorithm. No alias changes it.
 func (l Label) NormalAlgorithm() string { return normalise(l).Algorithm }
 

@@ -30,12 +30,21 @@ func (a *Advisor) relatedFor(ctx context.Context, w model.Workload) ([]search.Su
 // representative sample. It does not use the network.
 // If the workload names a job, that is left out, because its summary changes with every run.
 func (a *Advisor) Related(ctx context.Context, target model.Workload) ([]search.Support, error) {
-	topic := target.Topic()
-	if topic.Framework == jobs.UnknownFramework && topic.Algorithm == model.ClassBatch {
-		return nil, nil
+	if a.Use != nil && !namesNoProgram(target.Topic()) {
+		a.Use(target.Topic())
 	}
-	if a.Use != nil {
-		a.Use(topic)
+	return a.storedRelated(ctx, target)
+}
+
+func namesNoProgram(t model.Topic) bool {
+	return t.Framework == jobs.UnknownFramework && t.Algorithm == model.ClassBatch
+}
+
+// storedRelated is [Advisor.Related] without marking the program as used, which peers could notice.
+func (a *Advisor) storedRelated(ctx context.Context, target model.Workload) ([]search.Support, error) {
+	topic := target.Topic()
+	if namesNoProgram(topic) {
+		return nil, nil
 	}
 	published, err := a.peers.Of(a.programOf(target))
 	if err != nil {

@@ -18,7 +18,11 @@ import (
 // the stated effect of other jobs is their real one.
 
 // ignoredJobs says whose other jobs are kept out of a job's runtime model.
-type ignoredJobs struct{ peers, ownJobs bool }
+type ignoredJobs struct {
+	peers, ownJobs bool
+	// itself also keeps out the job's other workloads.
+	itself bool
+}
 
 // ignoredJobs interprets solo. It means "without any other job", except that in a prediction it means "without peers".
 func (t *evidence) ignoredJobs() ignoredJobs {

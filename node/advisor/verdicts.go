@@ -88,13 +88,13 @@ func describeAgreement(jobs []search.PooledJob) string {
 	outliers := countOf(workloadVerdictsOf(jobs, byOrganisation, ""), karasuv1.Verdict_VERDICT_DISAGREES)
 	switch {
 	case agreeing == 0:
-		return " They disagree, so the answer is uncertain; see --explain."
+		return " They disagree with each other, so the answer is uncertain; see --explain."
 	case agreeing < len(byOrganisation):
 		return fmt.Sprintf(" %d of %d organisations agree, and the others count for little.", agreeing, len(byOrganisation))
 	case outliers > 0:
-		return " They agree, except for " + english.Plural(outliers, "job, which counts", "jobs, which count") + " for little; see karasu topics show."
+		return " They agree with each other, except for " + english.Plural(outliers, "job, which counts", "jobs, which count") + " for little; see karasu topics show."
 	}
-	return " They agree."
+	return " They agree with each other."
 }
 
 // describeSpread warns if the jobs of a single organisation differ. They get no verdict, since nobody else confirms them.
@@ -150,6 +150,9 @@ func (p *Program) judge(jobs []search.PooledJob, self string) {
 		p.Pooled.Disputed = v == karasuv1.Verdict_VERDICT_DISPUTED
 	}
 	for _, j := range jobs {
+		if j.Owner == "" {
+			p.Pooled.OwnWorkloads++
+		}
 		id := WorkloadID{cmp.Or(j.Owner, self), j.Workload}
 		isOutlier := p.WorkloadVerdicts[id] == karasuv1.Verdict_VERDICT_DISAGREES && p.Verdicts[id.Organisation] == karasuv1.Verdict_VERDICT_AGREES
 		if !isOutlier {

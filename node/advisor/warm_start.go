@@ -81,15 +81,14 @@ func (ev *evaluation) contributors(weights []*karasuv1.Weight) (nameOf map[strin
 	return nameOf, weightOf
 }
 
-// compareStarts sets the ratios of a warm start: from the job's runs if both sizes have completed, and otherwise from
-// the job's curve. It compares nothing with a size that has only failed.
+// compareStarts sets the ratios of a warm start, if the job has completed on both sizes.
 func (ev *evaluation) compareStarts(w *karasuv1.WarmStart, steps []*karasuv1.SearchStep) {
 	first, alone := ev.startOn(jobs.Configuration(w.GetFirst()), steps), ev.startOn(jobs.Configuration(w.GetAlone()), steps)
 	w.FirstFailed = first.hasOnlyFailed
-	if first.hasOnlyFailed || alone.hasOnlyFailed || first.seconds == 0 || alone.seconds == 0 {
+	if first.seconds == 0 || alone.seconds == 0 {
 		return
 	}
-	w.Measured, w.RuntimeRatio = first.isMeasured && alone.isMeasured, alone.seconds/first.seconds
+	w.Measured, w.RuntimeRatio = true, alone.seconds/first.seconds
 	if first.usdPerSecond > 0 {
 		w.CostRatio = w.GetRuntimeRatio() * alone.usdPerSecond / first.usdPerSecond
 	}
@@ -97,15 +96,14 @@ func (ev *evaluation) compareStarts(w *karasuv1.WarmStart, steps []*karasuv1.Sea
 
 // firstSize is what a search knows of a size on which it could have started. A number that is unknown is 0.
 type firstSize struct {
-	seconds, usdPerSecond     float64
-	isMeasured, hasOnlyFailed bool
+	seconds, usdPerSecond float64
+	hasOnlyFailed         bool
 }
 
 func (ev *evaluation) startOn(c model.Configuration, steps []*karasuv1.SearchStep) (size firstSize) {
 	if i := candidateIndex(ev.problem, c); i >= 0 {
 		forecast := ev.option(i).message()
-		size.seconds = forecast.GetRuntimeSeconds()
-		size.usdPerSecond = forecast.GetCostUsd() / cmp.Or(size.seconds, 1)
+		size.usdPerSecond = forecast.GetCostUsd() / cmp.Or(forecast.GetRuntimeSeconds(), 1)
 	}
 	var completed []float64
 	for _, step := range steps {
@@ -118,7 +116,7 @@ func (ev *evaluation) startOn(c model.Configuration, steps []*karasuv1.SearchSte
 		}
 	}
 	if len(completed) > 0 {
-		size.seconds, size.isMeasured, size.hasOnlyFailed = stats.Median(completed), true, false
+		size.seconds, size.hasOnlyFailed = stats.Median(completed), false
 	}
 	return size
 }

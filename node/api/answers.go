@@ -130,6 +130,9 @@ func (s *Service) GetSearch(ctx context.Context, req *connect.Request[karasuv1.G
 	if req.Msg.GetVerdicts() {
 		err = s.Advisor.AddVerdicts(ctx, state.GetWeights())
 	}
+	if err == nil && req.Msg.GetCompareForecasts() && !state.GetSettings().GetSolo() {
+		state.ForecastComparison, err = s.Advisor.CompareJob(ctx, state.GetSettings().GetWorkload().GetJob())
+	}
 	return reply(&karasuv1.GetSearchResponse{State: state}, err)
 }
 

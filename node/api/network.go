@@ -32,7 +32,11 @@ func (s *Service) ResetPeers(ctx context.Context, _ *connect.Request[karasuv1.Re
 // ListTopics implements the service.
 func (s *Service) ListTopics(ctx context.Context, req *connect.Request[karasuv1.ListTopicsRequest]) (*connect.Response[karasuv1.ListTopicsResponse], error) {
 	topics, err := s.Topics(ctx, req.Msg.GetAll())
-	return reply(&karasuv1.ListTopicsResponse{Topics: topics}, err)
+	out := &karasuv1.ListTopicsResponse{Topics: topics}
+	if err == nil && req.Msg.GetCompareForecasts() {
+		out.ForecastComparison, out.ProgramsWithoutPeers, err = s.Advisor.CompareHome(ctx)
+	}
+	return reply(out, err)
 }
 
 // Diagnose implements the service.

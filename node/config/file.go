@@ -29,6 +29,13 @@ type InitOptions struct {
 // AllMethodsSetting publishes the records of all four methods.
 func AllMethodsSetting() Setting { return Setting{"share", share.AllMethodsKey, true} }
 
+// PolicyOfNewHome returns that of a home which [Home.Init] creates without options.
+func PolicyOfNewHome() share.Policy {
+	p := share.DefaultPolicy()
+	p.Accelerators, p.GPUModels, p.ModelSpreads = true, true, true
+	return p
+}
+
 // configFile writes a configuration in which the defaults stand as comments.
 func configFile(organisation string, o InitOptions) string {
 	listen, bootstrap := "# Only a hub, or a home that others have joined, opens a port without this setting.\n# listen = "+tomlList(DefaultListen()), "# bootstrap = []"

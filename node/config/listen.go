@@ -22,6 +22,7 @@ func (c Config) P2P() p2p.Config {
 	}
 	if c.Network.statesListen() || n.Role == p2p.Hub || len(n.Announce) > 0 {
 		out.Listen, out.ListenIfAvailable, out.DialOnly = n.Listen, c.listenIPv6(), len(n.Listen) == 0
+		out.StartsWithoutPort = c.Daemon.OnDemand && !out.DialOnly // a personal home also holds its owner's daily work
 		return out
 	}
 	out.Standby, out.DialOnly = slices.Concat(n.Listen, c.listenIPv6()), true

@@ -48,15 +48,25 @@ func describePool(p *karasuv1.PooledProgram) string {
 		organisations += ", including yours"
 	}
 	text := fmt.Sprintf("The pooled model of %s is based on %s from %s.", Clean(p.GetName()), Counted(p.GetWorkloads(), "workload"), organisations)
-	switch disagreeing := p.GetDisagreeingOrganisations(); {
-	case p.GetOrganisations() < 2:
+	if p.GetOrganisations() < 2 {
 		return text
+	}
+	text += describeVerdicts(p)
+	if n := p.GetOwnWorkloads(); n > 0 {
+		text += fmt.Sprintf(" This comparison includes the private runs of %s of yours, so other daemons can judge differently.", Counted(n, "workload"))
+	}
+	return text
+}
+
+// describeVerdicts returns sentences with a leading space.
+func describeVerdicts(p *karasuv1.PooledProgram) (text string) {
+	switch disagreeing := p.GetDisagreeingOrganisations(); {
 	case p.GetDisputed():
 		text += " They disagree with each other, and the data cannot show which is right."
 	case disagreeing == 0 && p.GetTotalOutliers() == 0:
-		return text + " They agree."
+		return " They agree with each other."
 	case disagreeing == 0:
-		text += " They agree on the whole."
+		text += " They agree with each other on the whole."
 	default:
 		text += " " + Plural(disagreeing, "organisation disagrees with the others, and has", "organisations disagree with the others, and have") + " little influence."
 	}

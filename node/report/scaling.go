@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize"
+	"google.golang.org/protobuf/proto"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -149,4 +150,16 @@ func printStudy(w *bytes.Buffer, r *karasuv1.RecommendResponse) {
 	if ChosenPoint(s).GetRuns() == 0 {
 		fmt.Fprintln(w, "To measure the curve, give the same flags and the job's command to karasu search run.")
 	}
+}
+
+// WithoutFarForecasts ends a curve at its largest measured or advised size, unless that leaves no curve.
+func WithoutFarForecasts(s *karasuv1.Scaling) *karasuv1.Scaling {
+	for last, p := range slices.Backward(s.GetPoints()) {
+		if last > 0 && (p.GetRuns() > 0 || p.GetNodes() == s.GetChosenNodes()) {
+			s = proto.CloneOf(s)
+			s.Points = s.GetPoints()[:last+1]
+			break
+		}
+	}
+	return s
 }

@@ -25,15 +25,12 @@ func WarmStart(w *karasuv1.WarmStart) []string {
 	switch {
 	case w.GetFirstFailed():
 		return []string{moved, "That trial failed."}
-	case w.GetRuntimeRatio() == 0:
+	case !w.GetMeasured():
 		return []string{moved}
 	}
 	ratios := fmt.Sprintf("%.2f times the runtime", w.GetRuntimeRatio())
 	if w.GetCostRatio() > 0 {
 		ratios += fmt.Sprintf(" and %.2f times the cost", w.GetCostRatio())
 	}
-	if w.GetMeasured() {
-		return []string{moved, fmt.Sprintf("Measured: %s had %s.", alone, ratios)}
-	}
-	return []string{moved, fmt.Sprintf("Forecast, not measured: %s would have %s.", alone, ratios)}
+	return []string{moved, fmt.Sprintf("Measured: %s had %s.", alone, ratios)}
 }

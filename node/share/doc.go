@@ -25,8 +25,8 @@
 //  5. Add the switch to [Policy], and clear the field in draft unless the switch is on. Noise protects only
 //     runtimes, so also clear a field that reveals them while epsilon is set.
 //  6. Add the switch to the cache's settings in source.go, or changing it will not update stored drafts.
-//  7. Add it to ShareConfig, Config.Policy and the commented file in node/config, and to wirePolicy in
-//     node/api/sharing.
+//  7. Add it to ShareConfig, Config.Policy and the commented file in node/config, and to [Policy.Message]
+//     and report.OptIns.
 //  8. Print the field in printSummary (node/report/record.go), so that the preview shows it. Models find it in
 //     search.Support.Summary.
 //  9. Describe it in the privacy guide, the threat model and the configuration reference.

@@ -36,9 +36,9 @@ func (p *Policy) methods() []method {
 	if p.Absolute {
 		runtimes = "runtimes in seconds"
 	}
-	figures := "labels, cluster sizes, utilisation and "
+	figures := "labels, cluster sizes, rough input sizes, failures, utilisation and "
 	if hasOnlyWeights := p.Mode == Models && !p.inSomeTopic(Mode.summaries); hasOnlyWeights {
-		figures = "labels, cluster sizes and "
+		figures = "labels, cluster sizes, rough input sizes and "
 	}
 	return []method{
 		{"Karasu", "search", figures + runtimes, nil},
@@ -128,4 +128,14 @@ func (p Policy) needsOf(kind optIn) (needs []string) {
 
 func (p Policy) inSomeTopic(includes func(Mode) bool) bool {
 	return includes(p.Mode) || slices.ContainsFunc(p.Overrides, func(o Override) bool { return includes(o.Mode) })
+}
+
+// Message returns the policy as the API has it.
+func (p Policy) Message() *karasuv1.SharePolicy {
+	return &karasuv1.SharePolicy{
+		Mode: string(p.Mode), MinimumRuns: uint32(p.MinimumRuns), AbsoluteRuntimes: p.Absolute, ExactSizes: p.ExactSizes,
+		RuntimeModels: p.Runtimes, StageModels: p.Stages, Throughput: p.Throughput, Epsilon: p.Epsilon, NoiseScale: p.NoiseScale(),
+		BellamyWeights: p.Bellamy, TrainingSpeeds: p.TrainingSpeeds, BatchSeconds: p.BatchInterval.Seconds(),
+		Accelerators: p.Accelerators, Lasting: p.Lasting, ModelSpreads: p.ModelSpreads, GpuModels: p.Accelerators && p.GPUModels,
+	}
 }

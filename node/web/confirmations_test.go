@@ -25,6 +25,8 @@ func TestBrowserConfirmsWhatHappens(t *testing.T) {
 	b.run("retracted topic", testRetractedTopic)
 	b.run("save and review", testSaveAndReview)
 	b.run("invented algorithm", testInventedAlgorithm)
+	b.run("resume without approval", testResumeWithoutApproval)
+	b.run("late trials", testBadgesOfPrivateRuns)
 }
 
 // publish stores runs, and publishes all that the policy allows.
@@ -90,17 +92,17 @@ func newSplitJobs(t *testing.T) *daemon {
 
 func testRetractSplitJobs(t *testing.T, b *browser) {
 	d := newSplitJobs(t)
-	// A retraction also sends the revisions that are waiting for their batch.
+	// The revisions of other jobs go on waiting for their batch.
 	d.store(t, edited(daily("orders", 5, 1, 1100), func(r *model.Run) { r.Configuration.ScaleOut = 4 }))
 	d.visit(b, "shared-job?name=stock")
 	b.follow("Retract")
 	b.see("#jobs", "stock\nstock@dev")
-	b.see("#preview", "orders")
+	b.lacks("main", "orders")
 	b.inspect("retraction")
 	b.follow("Cancel")
 	b.see("#state", "published")
 	b.follow("Retract")
-	d.confirm(t, b, "Retract 2 jobs", 5)
+	d.confirm(t, b, "Retract 2 jobs", 4)
 	b.see("#state", "retracted")
 }
 
@@ -111,6 +113,7 @@ func testResumeSplitJobs(t *testing.T, b *browser) {
 	b.follow("Review and resume")
 	b.see("#jobs", "stock\nstock@dev")
 	b.inspect("resumption")
+	d.store(t, edited(daily("orders", 5, 1, 1100), func(r *model.Run) { r.Configuration.ScaleOut = 4 }))
 	d.confirm(t, b, "Publish 2 jobs", 4)
 	b.see("#state", "published")
 }
@@ -196,4 +199,25 @@ func testInventedAlgorithm(t *testing.T, b *browser) {
 	b.fill("algorithm", "kmeans")
 	b.follow("Save and review")
 	d.confirm(t, b, "Publish 1 job", 2)
+}
+
+func testResumeWithoutApproval(t *testing.T, b *browser) {
+	d := newDaemon(t, "acme")
+	d.publish(t, edited(scalingJob("falcon"), func(r *model.Run) { r.Workload.Framework, r.Trial = "project-falcon", true }))
+	call(t, d.api.RetractShare, &karasuv1.RetractShareRequest{Job: "falcon"})
+	d.visit(b, "shared-job?name=falcon")
+	b.follow("Review and resume")
+	b.see("#preview", "also awaits approval")
+	d.confirm(t, b, "Resume and review", 0)
+	b.see(".notice", "no longer retracted")
+	b.see("#preview", "3 records", "Announcement")
+	d.confirm(t, b, "Publish 1 job", 2)
+}
+
+func testBadgesOfPrivateRuns(t *testing.T, b *browser) {
+	d := newDaemon(t, "acme")
+	d.publish(t, scalingJob("orders"), edited(daily("orders", 20, 2, 60000), func(r *model.Run) { r.Trial, r.Outcome = true, model.Timeout }))
+	d.visit(b, "shared-job?name=orders")
+	b.see("#private", "trial")
+	b.inspect("late-trials")
 }

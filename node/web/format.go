@@ -21,7 +21,7 @@ import (
 // formats are the functions of the templates. All return plain text or messages, never markup.
 func formats() template.FuncMap {
 	return template.FuncMap{
-		"doubts": report.DescribeDoubts, "warmStart": report.WarmStart, "age": studyAge,
+		"doubts": report.DescribeDoubts, "warmStart": report.WarmStart, "comparisonOfJob": report.ComparisonOfJob, "comparisonOfJobs": report.ComparisonOfJobs, "age": studyAge,
 		"busyCores": report.BusyCores, "memory": report.Memory,
 		"clean": report.Clean, "dash": report.Dash, "input": report.PublishedInput, "metrics": report.Metrics, "listed": report.Listed,
 		"number": report.Number, "counted": report.Counted[uint32], "count": report.Counted[int], "figure": report.Figure,

@@ -17,6 +17,10 @@ type networkView struct {
 	TotalPeers uint32
 	Topics     paged[*karasuv1.Topic]
 	Families   []*karasuv1.FamilySpeed
+	// Worth says what peers' records were worth to the user's forecasts.
+	Worth []string
+	// IsIgnored is true for the ids of the organisations whose records are in no answer.
+	IsIgnored map[string]bool
 	// Advised are the first of the Changed jobs whose advice peers changed; Pending are not analyzed yet.
 	// Tuned is empty unless peers changed a tuned run.
 	Advised          []*karasuv1.JobAnalysis
@@ -33,14 +37,21 @@ type networkView struct {
 
 func (s *site) network(ctx context.Context, r request) (*page, error) {
 	peers, peersErr := call(ctx, s.main.ListPeers, &karasuv1.ListPeersRequest{})
-	topics, topicsErr := call(ctx, s.main.ListTopics, &karasuv1.ListTopicsRequest{All: true})
+	topics, topicsErr := call(ctx, s.main.ListTopics, &karasuv1.ListTopicsRequest{All: true, CompareForecasts: true})
 	families, familiesErr := call(ctx, s.families.ListFamilySpeeds, &karasuv1.ListFamilySpeedsRequest{})
 	diagnosis, diagnosisErr := call(ctx, s.main.Diagnose, &karasuv1.DiagnoseRequest{})
+	ignored, ignoredErr := call(ctx, s.evidence.ListIgnored, &karasuv1.ListIgnoredRequest{})
 	shown, pageErr := paginate(r.query, report.ByProgram(topics.GetTopics()))
-	if err := errors.Join(peersErr, topicsErr, familiesErr, diagnosisErr, pageErr); err != nil {
+	if err := errors.Join(peersErr, topicsErr, familiesErr, diagnosisErr, ignoredErr, pageErr); err != nil {
 		return nil, err
 	}
 	v := networkView{Status: r.status, Peers: firstPeers(peers.GetPeers()), TotalPeers: uint32(len(peers.GetPeers())), Topics: shown, Families: families.GetFamilies()}
+	v.Worth, v.IsIgnored = report.WorthOfPeers(topics), map[string]bool{}
+	for _, entry := range ignored.GetIgnored() {
+		if isWholeOrganisation := entry.GetOrganisationId() != "" && entry.GetWorkload() == ""; isWholeOrganisation {
+			v.IsIgnored[entry.GetOrganisationId()] = true
+		}
+	}
 	if err := s.peerEffects(ctx, &v); err != nil {
 		return nil, err
 	}

@@ -29,7 +29,10 @@ type confirmation struct {
 	AssumedTopics []string
 	Doubts        []*karasuv1.Doubt
 	// Resumes is the retraction that would end, or nil.
-	Resumes  *karasuv1.Retraction
+	Resumes *karasuv1.Retraction
+	// AwaitsApproval is true if resuming is not enough to publish the job, and WasResumed on the page that follows then.
+	AwaitsApproval, WasResumed bool
+
 	Retracts bool
 	IsHeld   bool
 
@@ -47,16 +50,17 @@ func (c *confirmation) Names() string {
 	return b.String()
 }
 
-// State identifies what the user agrees to. It leaves out the records' figures, since later revisions are published too,
-// and the records of other jobs, which are published in any case.
+// State identifies what the user agrees to. It leaves out the records' figures, since later revisions are published too.
+// It also leaves out the announcement and other jobs' first records, which are published in any case.
 func (c *confirmation) State() string {
 	var shown []string
 	for _, d := range c.Doubts {
 		shown = append(shown, d.GetJob()+" "+d.GetKind()+" "+d.GetReason())
 	}
 	for _, sent := range c.changes.GetSent() {
-		if _, isOfJobs := slices.BinarySearch(c.Jobs, sent.GetJob()); isOfJobs {
-			shown = append(shown, sent.GetRecord().GetRecord().GetKey())
+		_, isOfJobs := slices.BinarySearch(c.Jobs, sent.GetJob())
+		if isOfTopic := sent.GetJob() == "" && sent.GetRecord().GetAnnouncement() == nil; isOfJobs || isOfTopic {
+			shown = append(shown, sent.GetRecord().GetRecord().GetTopic()+" "+sent.GetRecord().GetRecord().GetKey())
 		}
 	}
 	slices.Sort(shown)
@@ -96,6 +100,11 @@ func (s *site) confirmationOfJob(ctx context.Context, name string) (*confirmatio
 			return nil, err
 		}
 		c = &confirmation{Jobs: res.GetJobs(), Topics: res.GetTopics(), Resumes: resumable, changes: res.GetChanges()}
+		pending, err := call(ctx, s.approval.PreviewApproval, &karasuv1.PreviewApprovalRequest{Jobs: []string{name}})
+		if needsNone := connect.CodeOf(err) == connect.CodeInvalidArgument; err != nil && !needsNone {
+			return nil, err
+		}
+		c.AwaitsApproval = slices.Contains(pending.GetJobs(), j.GetJob())
 	case j.GetState() == stateUnapproved:
 		if c, err = s.confirmationOfPending(ctx, []string{name}); err != nil {
 			return nil, err
@@ -128,6 +137,7 @@ func (s *site) confirm(ctx context.Context, r request) (_ *page, err error) {
 	if err != nil {
 		return nil, err
 	}
+	c.WasResumed = r.Has("resumed") && c.Resumes == nil
 	return c.page(r, "Publish "+cmp.Or(c.Job, "jobs"), "approve")
 }
 
@@ -144,7 +154,7 @@ func (s *site) publish(ctx context.Context, r request) (next string, err error) 
 	}
 	if err == nil && c.Resumes != nil { // a job that also lacks approval needs a second confirmation
 		if j, err := s.sharingOf(ctx, c.Job); err == nil && j.GetState() == stateUnapproved {
-			return "approve?name=" + url.QueryEscape(c.Job), nil
+			return "approve?name=" + url.QueryEscape(c.Job) + "&resumed", nil
 		}
 	}
 	return c.Back(), err

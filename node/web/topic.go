@@ -21,7 +21,7 @@ type topicView struct {
 
 func (s *site) topic(ctx context.Context, r request) (*page, error) {
 	inputBytes := (&form{values: r.Values}).bytes("input") // the form for a new job reports a malformed one
-	res, err := call(ctx, s.commons.DescribeTopic, &karasuv1.DescribeTopicRequest{Topic: r.Get("name"), Contributor: r.Get("contributor"), InputBytes: inputBytes})
+	res, err := call(ctx, s.commons.DescribeTopic, &karasuv1.DescribeTopicRequest{Topic: r.Get("name"), Contributor: r.Get("contributor"), InputBytes: inputBytes, CompareForecasts: true})
 	if err != nil {
 		return nil, err
 	}

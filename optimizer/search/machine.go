@@ -11,6 +11,12 @@ import (
 // hiddenPrefix starts the keyed hash under which a private machine type is published.
 const hiddenPrefix = "custom-"
 
+// IsHidden reports whether a machine type is such a hash. GCP's custom types have further hyphens.
+func IsHidden(machineType string) bool {
+	hash, hasPrefix := strings.CutPrefix(machineType, hiddenPrefix)
+	return hasPrefix && !strings.Contains(hash, "-")
+}
+
 // coreMarks are rounded CoreMark scores per vCPU, in thousands, by series. The GCP
 // figures are means of Google's published scores, as collected by
 // Cyclenerd/google-cloud-compute-machine-types (Apache-2.0). An AWS or Azure series takes

@@ -29,7 +29,7 @@ func TestTwoPersonalHomesShareAStudy(t *testing.T) {
 	ada.exitSoon()
 	runs := ada.status().Runs
 
-	out := ada.types("invite bo --circle lab", "Uni\ny\n", 0, "would be published", "LOG RUNTIME", "keeps running", "/ip4/"+siteHost+"/tcp/4747")
+	out := ada.types("invite bo --circle lab", "Uni\ny\n", 0, "PUBLIC SIZES", "aws-ec2/spark/kmeans", "keeps running", "/ip4/"+siteHost+"/tcp/4747")
 	if questions := strings.Count(out, "[y/N]"); questions != 1 {
 		t.Errorf("it asks %d times:\n%s", questions, out)
 	}

@@ -71,7 +71,7 @@ func TestDefaultPortTaken(t *testing.T) {
 	allow := fmt.Sprintf("allow = [%q]", first.status().PeerID)
 	second.editConfig("[network]\n", "[network]\n"+allow)
 	second.start()
-	second.types("status", "", 0, "the default port is taken")
+	second.types("status", "", 0, "the port is taken")
 	second.stop()
 	second.editConfig(allow, "")
 

@@ -172,11 +172,14 @@ func (v verdicts) worst(id string) (worst karasuv1.Verdict) {
 }
 
 // describePools returns the advisor's pooled models of some programs.
-func (t Topics) describePools(ctx context.Context, programs []*program) ([]*karasuv1.PooledProgram, verdicts, error) {
+func (t Topics) describePools(ctx context.Context, programs []*program, compares bool) ([]*karasuv1.PooledProgram, verdicts, error) {
 	var out []*karasuv1.PooledProgram
 	judged := make(verdicts)
 	for _, p := range programs {
 		described, err := t.Advisor.DescribeProgram(ctx, p.label.Framework, p.label.Algorithm)
+		if err == nil && compares {
+			described.Pooled.ForecastComparison, err = t.Advisor.CompareProgram(ctx, p.label)
+		}
 		if err != nil {
 			return nil, nil, err
 		}

@@ -64,7 +64,7 @@ func (t Topics) DescribeTopic(ctx context.Context, req *connect.Request[karasuv1
 		return nil, err
 	}
 	programs := t.groupByProgram(records)
-	pools, judged, err := t.describePools(ctx, first(programs, maxPrograms))
+	pools, judged, err := t.describePools(ctx, first(programs, maxPrograms), req.Msg.GetCompareForecasts())
 	if err != nil {
 		return nil, err
 	}

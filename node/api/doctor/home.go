@@ -43,6 +43,7 @@ func CheckHome(ctx context.Context, h config.Home) []*karasuv1.Check {
 	c.modes(h)
 	c.restoredTokens(h)
 	c.disk(h)
+	c.upgradeBackups(h)
 	if c.lease(ctx, h) {
 		c.store(ctx, h)
 	}
@@ -141,6 +142,14 @@ func (c *checks) restoredTokens(h config.Home) {
 	if _, err := os.Stat(disabled); err == nil && errors.Is(missing, fs.ErrNotExist) {
 		c.warn("token", "create new ones with karasu token create, or delete "+disabled+" if none is needed",
 			"the restored tokens are disabled, so jobs and people who use them are rejected")
+	}
+}
+
+// upgradeBackups names the automatic backups, since they keep what the user has deleted since.
+func (c *checks) upgradeBackups(h config.Home) {
+	names, _ := fs.Glob(os.DirFS(h.DataDir), "before-*.tar.gz") // the pattern is valid
+	for _, name := range names {
+		c.ok("backup", "%s is from before an upgrade, and keeps the jobs that you have deleted since; delete it when you no longer need it", filepath.Join(h.DataDir, name))
 	}
 }
 

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/core/pnet"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/karasu-project/karasu/node/config"
@@ -19,7 +21,7 @@ import (
 var errNotReachable = errors.New("new members must be able to dial the inviting daemon directly, and this one only uses relays; invite from a reachable host")
 
 func errNoPort(cause error) error {
-	return fmt.Errorf("members need a fixed address, and the default port cannot be opened (%w); set network.listen in config.toml and restart the daemon", cause)
+	return fmt.Errorf("members need a fixed address, and the port cannot be opened (%w); set network.listen in config.toml and restart the daemon", cause)
 }
 
 func checkAllowlist(c config.Config) error {
@@ -155,8 +157,8 @@ func (p *Plan) call(ctx context.Context, check bool) (*karasuv1.JoinResponse, er
 	if err != nil {
 		return nil, err
 	}
-	if raw, err = p2p.GuestCall(ctx, t.key, psk, t.Issuer, raw); errors.Is(err, p2p.ErrRejected) {
-		return nil, fmt.Errorf("%w, unless that daemon is just restarting", errUnknown)
+	if raw, err = callIssuer(ctx, t, psk, raw); errors.Is(err, p2p.ErrRejected) {
+		return nil, errUnknown
 	} else if err != nil {
 		advice := cmp.Or(p2p.ProxyAdvice(t.Issuer.Addrs), "check that its daemon is running and its port is open")
 		if t.NeedsPSK {
@@ -172,6 +174,25 @@ func (p *Plan) call(ctx context.Context, check bool) (*karasuv1.JoinResponse, er
 		return nil, fmt.Errorf("invalid response from %s; try again", t.IssuerName)
 	}
 	return &res, nil
+}
+
+// restartTime is how long an issuer may be away, as it is while its daemon is replaced. Until then, a closed connection
+// cannot be told from the refusal of a wrong invitation.
+const restartTime, retryPause = 5 * time.Second, 500 * time.Millisecond
+
+// callIssuer repeats a request until it has an answer, or restartTime is over. The issuer accepts a home's repeat.
+func callIssuer(ctx context.Context, t *Token, psk pnet.PSK, request []byte) ([]byte, error) {
+	for deadline := time.Now().Add(restartTime); ; {
+		response, err := p2p.GuestCall(ctx, t.key, psk, t.Issuer, request)
+		if hasAnswer := err == nil && len(response) > 0; hasAnswer || time.Now().After(deadline) {
+			return response, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(retryPause):
+		}
+	}
 }
 
 func (p *Plan) sign(req *karasuv1.JoinRequest) error {

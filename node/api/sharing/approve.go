@@ -52,11 +52,7 @@ func (s *Service) PreviewApproval(ctx context.Context, req *connect.Request[kara
 	if out.Preview, err = s.previewMessage(source, preview); err != nil {
 		return nil, err
 	}
-	// The revisions of other jobs go on waiting for their batch.
-	isUnaffected := func(r share.PreviewedRecord) bool {
-		return r.Replaces != nil && r.Draft.Job() != "" && !slices.Contains(out.GetJobs(), r.Draft.Job())
-	}
-	if out.Changes, err = s.changesIn(source, preview, isUnaffected); err != nil {
+	if out.Changes, err = s.changesIn(source, preview, out.GetJobs()); err != nil {
 		return nil, err
 	}
 	out.AssumedTopics = shownTopics(out.GetPreview(), approved)

@@ -36,14 +36,14 @@ func (s *Service) PreviewRetraction(ctx context.Context, req *connect.Request[ka
 	}
 	out.Jobs, out.Topics = sortedSet(out.GetJobs()), sortedSet(out.GetTopics())
 
-	// A retraction gives up its job's recovered studies, and ends the wait of all revisions for their batch.
+	// A retraction gives up its job's recovered studies.
 	jobs := s.jobsByPseudonym(source)
 	for _, r := range preview.Orphaned {
 		if job := jobs[pseudonymIn(r.Key)]; job != "" && after.job(job) {
 			preview.Withdrawn = append(preview.Withdrawn, r)
 		}
 	}
-	out.Changes, err = s.changesIn(source, preview, func(share.PreviewedRecord) bool { return false })
+	out.Changes, err = s.changesIn(source, preview, nil)
 	return connect.NewResponse(out), err
 }
 
@@ -71,19 +71,20 @@ func (s *Service) retractionsAfter(ctx context.Context, before *retractedState, 
 	return before.with(job, pattern), nil
 }
 
-// changesIn lists how a preview differs from what is published, without the records that an action does not affect.
-// A record that is only renewed is no change.
-func (s *Service) changesIn(source *runSource, preview *share.Preview, isUnaffected func(share.PreviewedRecord) bool) (*karasuv1.RecordChanges, error) {
+// changesIn lists how a preview differs from what is published. The revisions of jobs go on waiting for their batch,
+// unless the action expedites them. A record that is only renewed is no change.
+func (s *Service) changesIn(source *runSource, preview *share.Preview, expedited []string) (*karasuv1.RecordChanges, error) {
 	out := new(karasuv1.RecordChanges)
 	for _, r := range preview.Records {
-		if r.Shared || isUnaffected(r) {
+		job := r.Draft.Job()
+		if waits := r.Waits && job != "" && !slices.Contains(expedited, job); r.Shared || waits {
 			continue
 		}
 		sent, err := decodePreviewed(r)
 		if err != nil {
 			return nil, err
 		}
-		out.Sent = append(out.Sent, &karasuv1.ChangedRecord{Job: r.Draft.Job(), Record: sent})
+		out.Sent = append(out.Sent, &karasuv1.ChangedRecord{Job: job, Record: sent})
 	}
 	others, err := s.otherRecords(preview)
 	if err != nil {

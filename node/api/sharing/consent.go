@@ -10,7 +10,7 @@ import (
 	"github.com/karasu-project/karasu/store/private"
 )
 
-// A topic needs consent if Karasu has assumed its labels, or if a search has given it an algorithm that is not public.
+// A topic needs consent if Karasu has assumed its labels, or if a search has given it a name that is not public.
 // The consent is part of an approval. It is given only for a topic whose records the preview has shown, and that
 // preview has every record which the consent would publish.
 
@@ -43,7 +43,7 @@ func (s *Service) approvalGate(ctx context.Context, all []private.WorkloadCount,
 			g.Approvals = g.WithConsent([]model.Topic{t})
 		}
 	}
-	// Assumed labels hold their whole job. A search's algorithm holds only its topic, since another may be published.
+	// Assumed labels hold their whole job. A search's private name holds only its topic, since another may be published.
 	for _, w := range all {
 		if t := w.Workload.Topic(); private.IsAssumed(t) && g.AwaitsConsent(t) {
 			g.unapproved[w.Workload.Job] = true

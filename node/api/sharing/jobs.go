@@ -81,7 +81,7 @@ func (s *Service) DescribeSharing(ctx context.Context, req *connect.Request[kara
 	if err != nil {
 		return nil, err
 	}
-	out := &karasuv1.DescribeSharingResponse{Policy: wirePolicy(s.publisher.Policy)}
+	out := &karasuv1.DescribeSharingResponse{Policy: s.publisher.Policy.Message()}
 	for _, j := range all {
 		j.State = j.state()
 		out.Jobs = append(out.Jobs, j.SharedJob)
@@ -95,7 +95,7 @@ func (s *Service) ListJobSharing(ctx context.Context, req *connect.Request[karas
 	if err != nil {
 		return nil, err
 	}
-	out := &karasuv1.ListJobSharingResponse{Policy: wirePolicy(s.publisher.Policy)}
+	out := &karasuv1.ListJobSharingResponse{Policy: s.publisher.Policy.Message()}
 	for _, j := range all {
 		out.Jobs = append(out.Jobs, &karasuv1.JobSharing{Job: j.GetJob(), State: j.publication(), Topics: j.GetTopics(), Reasons: j.GetReasons(), Records: j.GetRecords()})
 	}
@@ -257,7 +257,7 @@ func (j *sharedJob) noteRetractions(ctx context.Context, all *retractedState) {
 
 // reasonPrivateName names the command that gives the consent only to the operator, who alone can run it.
 func reasonPrivateName(ctx context.Context, job string, t model.Topic) string {
-	reason := fmt.Sprintf("peers would see the name %s, which awaits approval", t.Algorithm)
+	reason := fmt.Sprintf("peers would see the name %s, which awaits approval", privateName(t))
 	if users.From(ctx) != users.Operator {
 		return reason
 	}

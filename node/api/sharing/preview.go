@@ -41,7 +41,7 @@ func (s *Service) preview(ctx context.Context, trial share.Trial, supposed suppo
 }
 
 func (s *Service) previewMessage(source *runSource, preview *share.Preview) (_ *karasuv1.PreviewShareResponse, err error) {
-	out := &karasuv1.PreviewShareResponse{Policy: wirePolicy(preview.Policy), PrivateJobNames: make(map[string]string)}
+	out := &karasuv1.PreviewShareResponse{Policy: preview.Policy.Message(), PrivateJobNames: make(map[string]string)}
 	out.AcceleratorsUndecided = s.AcceleratorsUndecided()
 	out.Methods = preview.Policy.Methods()
 	if preview.Policy.BatchInterval > 0 {
@@ -114,7 +114,7 @@ func previewed(r *commons.Record, shared bool) *karasuv1.PreviewedRecord {
 }
 
 // otherRecords lists this node's records that are not made from runs, and the next
-// announcement if it will name other topics than the published one.
+// announcement if it will differ from the published one.
 func (s *Service) otherRecords(preview *share.Preview) ([]*karasuv1.PreviewedRecord, error) {
 	var out []*karasuv1.PreviewedRecord
 	var announced *karasuv1.Announcement
@@ -136,8 +136,8 @@ func (s *Service) otherRecords(preview *share.Preview) ([]*karasuv1.PreviewedRec
 		out, announced = append(out, p), cmp.Or(p.GetAnnouncement(), announced)
 	}
 	next := s.nextAnnouncement(preview)
-	sameName := func(a, b *karasuv1.ServedTopic) bool { return a.GetName() == b.GetName() }
-	if !s.announces || slices.EqualFunc(announced.GetTopics(), next.GetTopics(), sameName) {
+	isSame := func(a, b *karasuv1.ServedTopic) bool { return proto.Equal(a, b) }
+	if !s.announces || slices.EqualFunc(announced.GetTopics(), next.GetTopics(), isSame) {
 		return out, nil
 	}
 	body, err := proto.Marshal(next)
@@ -173,14 +173,4 @@ func (s *Service) nextAnnouncement(preview *share.Preview) *karasuv1.Announcemen
 	}
 	slices.SortFunc(served, func(a, b commons.Served) int { return cmp.Compare(a.Topic.String(), b.Topic.String()) })
 	return commons.EncodeAnnouncement(served)
-}
-
-// wirePolicy is a policy as the API has it.
-func wirePolicy(p share.Policy) *karasuv1.SharePolicy {
-	return &karasuv1.SharePolicy{
-		Mode: string(p.Mode), MinimumRuns: uint32(p.MinimumRuns), AbsoluteRuntimes: p.Absolute, ExactSizes: p.ExactSizes,
-		RuntimeModels: p.Runtimes, StageModels: p.Stages, Throughput: p.Throughput, Epsilon: p.Epsilon, NoiseScale: p.NoiseScale(),
-		BellamyWeights: p.Bellamy, TrainingSpeeds: p.TrainingSpeeds, BatchSeconds: p.BatchInterval.Seconds(),
-		Accelerators: p.Accelerators, Lasting: p.Lasting, ModelSpreads: p.ModelSpreads, GpuModels: p.Accelerators && p.GPUModels,
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/labels"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/private"
 	"github.com/karasu-project/karasu/store/wire"
@@ -31,19 +32,19 @@ func (s *Service) approvalsFor(ctx context.Context, all []private.WorkloadCount)
 	return approvals.RequiringConsent(topics), nil
 }
 
-// topicsWithPrivateNames returns the topics in which a search would be the first to publish its algorithm, such as
-// project-falcon, and that do not need consent yet. The user has named it to find a size, and may not know that peers
+// topicsWithPrivateNames returns the topics in which a search would be the first to publish its framework or its
+// algorithm, such as project-falcon, and that do not need consent yet. The user has named it to find a size, and may not know that peers
 // would see it. A topic in which the home has published is never one, so this withdraws nothing.
 func (s *Service) topicsWithPrivateNames(ctx context.Context, all []private.WorkloadCount, approvals private.Approvals) (topics []model.Topic, _ error) {
 	byTopic := map[model.Topic][]private.WorkloadCount{}
 	for _, w := range all {
 		byTopic[w.Workload.Topic()] = append(byTopic[w.Workload.Topic()], w)
 	}
-	published := sync.OnceValue(s.publishedAlgorithms)
+	published := sync.OnceValue(s.publishedNames)
 	searched := sync.OnceValues(func() (map[model.Topic]bool, error) { return s.searchedTopics(ctx) })
 	for t, workloads := range byTopic {
 		label := labels.Of(t)
-		if !t.IsLabelled() || approvals.NeedsConsent(t) || isBuiltIn(label) || published()[label.NormalAlgorithm()] {
+		if !t.IsLabelled() || approvals.NeedsConsent(t) || isBuiltIn(label) || published().cover(label) {
 			continue
 		}
 		hasSearch, err := searched()
@@ -96,9 +97,27 @@ func (s *Service) searchedTopics(ctx context.Context) (map[model.Topic]bool, err
 	return topics, err
 }
 
-// isBuiltIn reports whether an algorithm is a spelling of one that Karasu itself knows. An alias does not make it so,
-// because runs are published under their own label.
-func isBuiltIn(l labels.Label) bool {
+// isBuiltIn reports whether both parts of a label are spellings of names that Karasu itself knows. An alias does not
+// make them so, because runs are published under their own label.
+func isBuiltIn(l labels.Label) bool { return hasBuiltInFramework(l) && hasBuiltInAlgorithm(l) }
+
+func hasBuiltInFramework(l labels.Label) bool {
+	return l.Framework == jobs.UnknownFramework || labels.Label{Algorithm: l.Framework}.NamesKnownProgram()
+}
+
+// privateName returns the parts of a topic's label that may not be public.
+func privateName(t model.Topic) string {
+	switch l := labels.Of(t); {
+	case hasBuiltInFramework(l):
+		return l.Algorithm
+	case hasBuiltInAlgorithm(l):
+		return l.Framework
+	default:
+		return l.String()
+	}
+}
+
+func hasBuiltInAlgorithm(l labels.Label) bool {
 	return model.IsFallbackAlgorithm(l.Algorithm) || l.NamesKnownProgram() || slices.Contains(builtInAlgorithms(), l.NormalAlgorithm())
 }
 
@@ -109,8 +128,16 @@ var builtInAlgorithms = sync.OnceValue(func() (names []string) {
 	return names
 })
 
-// publishedAlgorithms returns those of the records in use, and of all of the home's own. A retraction names its topic too.
-func (s *Service) publishedAlgorithms() map[string]bool {
+// publicNames are frameworks and algorithms that peers know already, in their normal spellings.
+type publicNames struct{ frameworks, algorithms map[string]bool }
+
+// cover reports whether a label would reveal no new name.
+func (p publicNames) cover(l labels.Label) bool {
+	return (hasBuiltInFramework(l) || p.frameworks[l.NormalFramework()]) && (hasBuiltInAlgorithm(l) || p.algorithms[l.NormalAlgorithm()])
+}
+
+// publishedNames returns those of the records in use, and of all of the home's own. A retraction names its topic too.
+func (s *Service) publishedNames() publicNames {
 	published := map[labels.Label]bool{}
 	for _, t := range s.commons.Topics() {
 		published[labels.Of(t.Topic)] = true
@@ -118,9 +145,9 @@ func (s *Service) publishedAlgorithms() map[string]bool {
 	for _, h := range s.commons.HeldOwn(nil) {
 		published[labels.Of(h.Topic)] = true
 	}
-	names := make(map[string]bool, len(published))
+	names := publicNames{map[string]bool{}, map[string]bool{}}
 	for l := range published {
-		names[l.NormalAlgorithm()] = true
+		names.frameworks[l.NormalFramework()], names.algorithms[l.NormalAlgorithm()] = true, true
 	}
 	return names
 }

@@ -62,6 +62,19 @@ func TestASearchPublishesOnlyAnAlgorithmThatIsPublic(t *testing.T) {
 	}
 }
 
+func TestASearchPublishesOnlyAFrameworkThatIsPublic(t *testing.T) {
+	h := publishing(t)
+	for framework, isPublic := range map[string]bool{
+		"mpi": true, "pyspark": true, "spark-3.5": true, "gromacs": true, "command": true, "project-falcon": false, "spark-falcon": false, "mpi2falcon": false,
+	} {
+		l := lifeOf("of "+framework, "kmeans", trial, func(s *step) { s.Workload.Framework = framework })
+		l.workload.Framework = framework
+		if h.store(l.steps); h.sizesAtPeers(l) > 0 != isPublic {
+			t.Errorf("a search on %s is published: %t", framework, !isPublic)
+		}
+	}
+}
+
 func TestAPrivateNameWaitsForItsOwner(t *testing.T) {
 	h, searched, imported := publishing(t), lifeOf("searched", "project-falcon"), lifeOf("imported", "project-falcon")
 	expect := func(after string, want int) {

@@ -116,9 +116,10 @@ func (p publishedKinds) of(w model.Workload) share.Mode {
 // keptRuns returns the runs of a workload with open findings that remain published. Without any, its records are retracted.
 func (s *Service) keptRuns(ctx context.Context, open findings, published publishedCurves) ([]model.Run, error) {
 	w := open[0].workload
-	isUpheld := func(f finding) bool { return f.decision == private.Upheld }
+	// A doubt about the first trial distrusts all later ones. They would pass a check by themselves, since it does not count.
+	concernsAllRuns := func(f finding) bool { return f.decision == private.Upheld || f.Kind == doubt.FirstTrial }
 	curve, err := published.of(w)
-	if err != nil || len(curve.sizes) == 0 || slices.ContainsFunc(open, isUpheld) {
+	if err != nil || len(curve.sizes) == 0 || slices.ContainsFunc(open, concernsAllRuns) {
 		return nil, err
 	}
 	_, runs, err := s.runsOf(ctx, w)

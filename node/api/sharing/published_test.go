@@ -79,3 +79,18 @@ func TestAnApprovedCurveOutlastsADoubtAboutALaterRun(t *testing.T) {
 		t.Errorf("with the doubts %v, the curve has %d sizes at peers", doubts, n)
 	}
 }
+
+func TestADoubtAboutTheFirstTrialWithdrawsTheLaterOnes(t *testing.T) {
+	l := &life{workload: model.Workload{Infrastructure: "aws-ec2", Framework: "spark", Algorithm: "kmeans", Job: "job"}, serial: 100, parallel: 3400}
+	l.runs(on(4), trial, fromTable, times(3.5))
+	l.runs(on(8, 2, 16, 4), trial, fromTable)
+	h := publishing(t)
+	h.store(l.steps[1:4])
+	if n := h.sizesAtPeers(l); n != 3 {
+		t.Fatalf("the later trials have %d sizes at peers", n)
+	}
+	h.store([]*step{l.steps[0], l.steps[4]})
+	if n, doubts := h.sizesAtPeers(l), must(h.Doubts(t.Context())); n > 0 || len(doubts) != 1 || doubts[0].GetKind() != string(doubt.FirstTrial) {
+		t.Errorf("with the doubts %v, peers have %d sizes", doubts, n)
+	}
+}

@@ -128,7 +128,7 @@ func (s *Service) retract(ctx context.Context, job, topic string, undo bool) (sh
 		return share.Refreshed{}, err
 	}
 	settleErr := s.settleRetraction(context.WithoutCancel(ctx), job, topic) // a failure must not delay the retraction
-	done, err := s.refreshLocked(ctx, share.Flush)
+	done, err := s.refreshLocked(ctx, share.RetractionsChanged)
 	s.private.Notify() // a retracted job informs no colleague
 	if err != nil {
 		s.RefreshSoon()

@@ -65,6 +65,8 @@ type Config struct {
 	Listen []string
 	// ListenIfAvailable lists further addresses, which are skipped if the machine cannot listen on them.
 	ListenIfAvailable []string
+	// StartsWithoutPort makes Listen an awaited Standby, so that the node also starts while that port is taken.
+	StartsWithoutPort bool
 	// DialOnly disables listening. The node can then be reached only through its
 	// relays.
 	DialOnly bool
@@ -194,6 +196,9 @@ func (c Config) parse() (settings, error) {
 	}
 	if err = cmp.Or(c.checkPrivate("listen", s.listen), c.checkPrivate("announce", s.announce)); err != nil {
 		return s, err
+	}
+	if c.StartsWithoutPort {
+		s.standby, s.listen, s.listenIfAvailable, s.Awaited = slices.Concat(s.listen, s.listenIfAvailable), nil, nil, true
 	}
 	var addresses []string
 	for _, entry := range c.Bootstrap {

@@ -18,11 +18,21 @@ func (n *Network) startListening() error {
 	n.listenIfAvailable(n.settings.listenIfAvailable)
 	hasMembers := len(n.memory.Members()) > 0 && !n.isClosed() // a circle shuts out the earlier ones
 	if n.settings.Awaited || hasMembers {
-		if err := n.OpenPort(); err != nil { // the owner has not asked for this port, so the daemon must start without it
-			n.logger.Warn("peers cannot reach this home; set network.listen in config.toml", "error", err)
+		if err := n.OpenPort(); err != nil { // the daemon also serves its owner's own work, so it must start without the port
+			n.logger.Warn("peers cannot reach this home until its port is free; or change network.listen in config.toml", "error", err)
+			n.loops.Go(n.awaitPort)
 		}
 	}
 	return nil
+}
+
+// awaitPort opens the port once it is free.
+func (n *Network) awaitPort() {
+	for n.sleep(n.settings.RedialInterval) {
+		if n.OpenPort() == nil {
+			return
+		}
+	}
 }
 
 // OpenPort listens on [Config.Standby], unless the node listens already.

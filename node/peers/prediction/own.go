@@ -30,6 +30,8 @@ type Scope struct {
 	Framework, Algorithm string
 	// Without is the identity of a workload whose runs are omitted; "" is none.
 	Without string
+	// WithoutJob also omits that workload's siblings, by the name of their job.
+	WithoutJob string
 	// Job limits the model to one job's runs; "" is all.
 	Job string
 	// User limits the model to one user's runs. A model reveals single runs and their arguments, so
@@ -51,7 +53,7 @@ func ScopeOf(ctx context.Context, w model.Workload, accelerated bool) Scope {
 // ownModels keeps the general models of the organisation's own runs.
 type ownModels struct {
 	mu sync.Mutex
-	// programs has the runs behind the priors of each program's jobs, by a scope without its field Without.
+	// programs has the runs behind the priors of each program's jobs, by a scope that omits nothing.
 	programs *lru.Cache[Scope, *ownRuns]
 	// fits are most recently used first.
 	fits []*ownFit

@@ -21,6 +21,8 @@ type ownRuns struct {
 	// workloadOf, and that of each run on a machine of the other kind in apart.
 	workloads         map[string]int
 	workloadOf, apart []int
+	// jobs has the job of each workload, by its number.
+	jobs map[int]string
 }
 
 // histories groups the organisation's runs of a scope by context; apart is how many were on machines of the other kind.
@@ -28,7 +30,7 @@ type ownRuns struct {
 // so they are kept until their revision changes.
 func (a *Models) histories(ctx context.Context, of Scope, revision uint64) (all []predict.History, skipped predict.Skipped, apart int, err error) {
 	isPrior, program := of.Without != "", of
-	program.Without = ""
+	program.Without, program.WithoutJob = "", ""
 	runs, isKept := a.own.programs.Get(program)
 	if !isPrior || !isKept || runs.revision != revision {
 		read, err := a.Runs(ctx, of)
@@ -43,13 +45,13 @@ func (a *Models) histories(ctx context.Context, of Scope, revision uint64) (all 
 		a.own.programs.Add(program, runs)
 		limit = MaxPriorContexts
 	}
-	all, skipped, apart = runs.histories(of.Without, limit)
+	all, skipped, apart = runs.histories(of, limit)
 	return all, skipped, apart, nil
 }
 
 // groupRuns returns the histories of those of some runs that a scope includes.
 func (a *Models) groupRuns(runs []model.Run, of Scope) []predict.History {
-	all, _, _ := a.prepare(runs, of).histories(of.Without, math.MaxInt)
+	all, _, _ := a.prepare(runs, of).histories(of, math.MaxInt)
 	return all
 }
 
@@ -69,13 +71,13 @@ func (a *Models) prepare(runs []model.Run, of Scope) *ownRuns {
 		}
 		return m.resources, m.isKnown
 	}
-	out, kept := &ownRuns{workloads: map[string]int{}}, make([]model.Run, 0, len(runs))
+	out, kept := &ownRuns{workloads: map[string]int{}, jobs: map[int]string{}}, make([]model.Run, 0, len(runs))
 	for i := range runs {
 		w := &runs[i].Workload
 		names := [5]string{w.Infrastructure, w.Framework, w.Algorithm, w.Job, w.Dataset}
 		if numbers[names] == 0 {
 			numbers[names] = len(numbers) + 1
-			out.workloads[w.Identity()] = numbers[names]
+			out.workloads[w.Identity()], out.jobs[numbers[names]] = numbers[names], w.Job
 		}
 		if m, isKnown := lookup(w.Infrastructure, runs[i].Configuration.MachineType); isKnown && m.Accelerated != of.Accelerated {
 			out.apart = append(out.apart, numbers[names])
@@ -87,10 +89,13 @@ func (a *Models) prepare(runs []model.Run, of Scope) *ownRuns {
 	return out
 }
 
-// histories returns at most a number of contexts, without the workload of an identity.
-func (r *ownRuns) histories(without string, contexts int) (all []predict.History, skipped predict.Skipped, apart int) {
-	omitted := r.workloads[without]
-	all, skipped = r.grouped.Histories(func(run int) bool { return r.workloadOf[run] != omitted }, contexts)
-	others := slices.DeleteFunc(slices.Clone(r.apart), func(workload int) bool { return workload == omitted })
+// histories returns at most a number of contexts, without the workloads that a scope omits.
+func (r *ownRuns) histories(of Scope, contexts int) (all []predict.History, skipped predict.Skipped, apart int) {
+	omitted := r.workloads[of.Without]
+	isOmitted := func(workload int) bool {
+		return workload == omitted || of.WithoutJob != "" && r.jobs[workload] == of.WithoutJob
+	}
+	all, skipped = r.grouped.Histories(func(run int) bool { return !isOmitted(r.workloadOf[run]) }, contexts)
+	others := slices.DeleteFunc(slices.Clone(r.apart), isOmitted)
 	return all, skipped, len(others)
 }

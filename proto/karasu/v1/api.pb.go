@@ -2562,7 +2562,10 @@ type Weight struct {
 	OrganisationId string `protobuf:"bytes,7,opt,name=organisation_id,json=organisationId,proto3" json:"organisation_id,omitempty"`
 	// The verdict that DescribeTopic gives a peer's workload. It is set only if the request asks for
 	// verdicts, and the share is at least 0.005.
-	Verdict       Verdict `protobuf:"varint,8,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
+	Verdict Verdict `protobuf:"varint,8,opt,name=verdict,proto3,enum=karasu.v1.Verdict" json:"verdict,omitempty"`
+	// The row is a rival explanation of the job's runs, and its share says how well it fits them. Otherwise the share
+	// is its part in a forecast.
+	IsHypothesis  bool `protobuf:"varint,9,opt,name=is_hypothesis,json=isHypothesis,proto3" json:"is_hypothesis,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2651,6 +2654,13 @@ func (x *Weight) GetVerdict() Verdict {
 		return x.Verdict
 	}
 	return Verdict_VERDICT_UNSPECIFIED
+}
+
+func (x *Weight) GetIsHypothesis() bool {
+	if x != nil {
+		return x.IsHypothesis
+	}
+	return false
 }
 
 type Suggestion struct {
@@ -3119,8 +3129,10 @@ type SearchState struct {
 	CostUnit string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
 	// The time after which the job's command has given up by itself in a trial, or 0. It counts like a target.
 	OwnLimitSeconds float64 `protobuf:"fixed64,221,opt,name=own_limit_seconds,json=ownLimitSeconds,proto3" json:"own_limit_seconds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent unless GetSearchRequest asks for it, the job has three measured sizes, and a peer has its program.
+	ForecastComparison *ForecastComparison `protobuf:"bytes,222,opt,name=forecast_comparison,json=forecastComparison,proto3" json:"forecast_comparison,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *SearchState) Reset() {
@@ -3377,6 +3389,13 @@ func (x *SearchState) GetOwnLimitSeconds() float64 {
 	return 0
 }
 
+func (x *SearchState) GetForecastComparison() *ForecastComparison {
+	if x != nil {
+		return x.ForecastComparison
+	}
+	return nil
+}
+
 // CloseCall is a comparison that decides a search's result, and is within the noise between runs.
 type CloseCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3494,10 +3513,10 @@ type WarmStart struct {
 	TotalOrganisations uint32   `protobuf:"varint,4,opt,name=total_organisations,json=totalOrganisations,proto3" json:"total_organisations,omitempty"`
 	// The user's other jobs had weight too.
 	WithOwnJobs bool `protobuf:"varint,5,opt,name=with_own_jobs,json=withOwnJobs,proto3" json:"with_own_jobs,omitempty"`
-	// The runtime and the cost of alone, as multiples of those of first. 0 is unknown, as in a list.
+	// The runtime and the cost of alone, as multiples of those of first. 0 is unknown, as in a list, or unless both are measured.
 	RuntimeRatio float64 `protobuf:"fixed64,6,opt,name=runtime_ratio,json=runtimeRatio,proto3" json:"runtime_ratio,omitempty"`
 	CostRatio    float64 `protobuf:"fixed64,7,opt,name=cost_ratio,json=costRatio,proto3" json:"cost_ratio,omitempty"`
-	// The job has completed on both. Otherwise the ratios are forecasts.
+	// The job has completed on both.
 	Measured bool `protobuf:"varint,8,opt,name=measured,proto3" json:"measured,omitempty"`
 	// The job has failed on first, and has never completed there.
 	FirstFailed   bool `protobuf:"varint,9,opt,name=first_failed,json=firstFailed,proto3" json:"first_failed,omitempty"`
@@ -4335,9 +4354,11 @@ type GetSearchRequest struct {
 	// While the job is being measured again, describe the search as it was before, which production still follows.
 	Standing bool `protobuf:"varint,80,opt,name=standing,proto3" json:"standing,omitempty"`
 	// As in RecommendRequest.
-	Script        *PresentScript `protobuf:"bytes,220,opt,name=script,proto3" json:"script,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Script *PresentScript `protobuf:"bytes,220,opt,name=script,proto3" json:"script,omitempty"`
+	// Add the state's forecast_comparison.
+	CompareForecasts bool `protobuf:"varint,221,opt,name=compare_forecasts,json=compareForecasts,proto3" json:"compare_forecasts,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetSearchRequest) Reset() {
@@ -4403,6 +4424,13 @@ func (x *GetSearchRequest) GetScript() *PresentScript {
 		return x.Script
 	}
 	return nil
+}
+
+func (x *GetSearchRequest) GetCompareForecasts() bool {
+	if x != nil {
+		return x.CompareForecasts
+	}
+	return false
 }
 
 type GetSearchResponse struct {
@@ -5019,8 +5047,10 @@ type RecommendResponse struct {
 	CostUnit string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
 	// The time after which the job's command has given up by itself in a trial, or 0. It counts like a target.
 	OwnLimitSeconds float64 `protobuf:"fixed64,221,opt,name=own_limit_seconds,json=ownLimitSeconds,proto3" json:"own_limit_seconds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Absent unless GetSearchRequest asks for it, the job has three measured sizes, and a peer has its program.
+	ForecastComparison *ForecastComparison `protobuf:"bytes,222,opt,name=forecast_comparison,json=forecastComparison,proto3" json:"forecast_comparison,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *RecommendResponse) Reset() {
@@ -5373,6 +5403,13 @@ func (x *RecommendResponse) GetOwnLimitSeconds() float64 {
 		return x.OwnLimitSeconds
 	}
 	return 0
+}
+
+func (x *RecommendResponse) GetForecastComparison() *ForecastComparison {
+	if x != nil {
+		return x.ForecastComparison
+	}
+	return nil
 }
 
 // Sources describes the jobs in the pooled model of a program, the organisation's own included.
@@ -5770,9 +5807,11 @@ func (x *ListPeersResponse) GetCloneWarning() string {
 type ListTopicsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Also topics of which no record is held here, but that others announce.
-	All           bool `protobuf:"varint,1,opt,name=all,proto3" json:"all,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	All bool `protobuf:"varint,1,opt,name=all,proto3" json:"all,omitempty"`
+	// Add forecast_comparison and programs_without_peers.
+	CompareForecasts bool `protobuf:"varint,2,opt,name=compare_forecasts,json=compareForecasts,proto3" json:"compare_forecasts,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListTopicsRequest) Reset() {
@@ -5808,6 +5847,13 @@ func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
 func (x *ListTopicsRequest) GetAll() bool {
 	if x != nil {
 		return x.All
+	}
+	return false
+}
+
+func (x *ListTopicsRequest) GetCompareForecasts() bool {
+	if x != nil {
+		return x.CompareForecasts
 	}
 	return false
 }
@@ -5942,10 +5988,14 @@ func (x *Topic) GetProgram() string {
 }
 
 type ListTopicsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topics        []*Topic               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Topics []*Topic               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	// For the caller's 30 latest jobs that have three measured sizes and a peer. Absent if there are fewer than five.
+	ForecastComparison *ForecastComparison `protobuf:"bytes,2,opt,name=forecast_comparison,json=forecastComparison,proto3" json:"forecast_comparison,omitempty"`
+	// The programs of the caller's jobs of which no peer has a record, such as "spark/kmeans".
+	ProgramsWithoutPeers []string `protobuf:"bytes,3,rep,name=programs_without_peers,json=programsWithoutPeers,proto3" json:"programs_without_peers,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ListTopicsResponse) Reset() {
@@ -5981,6 +6031,20 @@ func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
 func (x *ListTopicsResponse) GetTopics() []*Topic {
 	if x != nil {
 		return x.Topics
+	}
+	return nil
+}
+
+func (x *ListTopicsResponse) GetForecastComparison() *ForecastComparison {
+	if x != nil {
+		return x.ForecastComparison
+	}
+	return nil
+}
+
+func (x *ListTopicsResponse) GetProgramsWithoutPeers() []string {
+	if x != nil {
+		return x.ProgramsWithoutPeers
 	}
 	return nil
 }
@@ -7113,7 +7177,7 @@ var File_karasu_v1_api_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/commons.proto\x1a\x15karasu/v1/doubt.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
+	"\x13karasu/v1/api.proto\x12\tkarasu.v1\x1a\x17karasu/v1/analyze.proto\x1a\x1akarasu/v1/checkpoint.proto\x1a\x16karasu/v1/circle.proto\x1a\x17karasu/v1/commons.proto\x1a\x1akarasu/v1/comparison.proto\x1a\x15karasu/v1/doubt.proto\x1a\x17karasu/v1/elastic.proto\x1a\x19karasu/v1/execution.proto\x1a\x13karasu/v1/job.proto\x1a\x17karasu/v1/network.proto\x1a\x1akarasu/v1/operations.proto\x1a\x17karasu/v1/predict.proto\x1a\x17karasu/v1/pricing.proto\x1a\x1akarasu/v1/production.proto\x1a\x16karasu/v1/record.proto\x1a\x17karasu/v1/runtime.proto\x1a\x17karasu/v1/scaling.proto\x1a\x15karasu/v1/stage.proto\x1a\x1akarasu/v1/throughput.proto\"\xee\x01\n" +
 	"\bWorkload\x12&\n" +
 	"\x0einfrastructure\x18\x01 \x01(\tR\x0einfrastructure\x12\x1c\n" +
 	"\tframework\x18\x02 \x01(\tR\tframework\x12\x1c\n" +
@@ -7352,7 +7416,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\v_core_hoursB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hours\"\xfb\x01\n" +
+	"_gpu_hours\"\xa0\x02\n" +
 	"\x06Weight\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\"\n" +
 	"\forganisation\x18\x02 \x01(\tR\forganisation\x12\x16\n" +
@@ -7361,7 +7425,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x06 \x01(\x01R\x05share\x12'\n" +
 	"\x0forganisation_id\x18\a \x01(\tR\x0eorganisationId\x12,\n" +
-	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\"\xdf\x06\n" +
+	"\averdict\x18\b \x01(\x0e2\x12.karasu.v1.VerdictR\averdict\x12#\n" +
+	"\ris_hypothesis\x18\t \x01(\bR\fisHypothesis\"\xdf\x06\n" +
 	"\n" +
 	"Suggestion\x125\n" +
 	"\n" +
@@ -7422,7 +7487,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\v_core_hoursB\x10\n" +
 	"\x0e_billing_hoursB\f\n" +
 	"\n" +
-	"_gpu_hours\"\xba\v\n" +
+	"_gpu_hours\"\x8b\f\n" +
 	"\vSearchState\x125\n" +
 	"\bsettings\x18\x01 \x01(\v2\x19.karasu.v1.SearchSettingsR\bsettings\x12+\n" +
 	"\x05steps\x18\x02 \x03(\v2\x15.karasu.v1.SearchStepR\x05steps\x123\n" +
@@ -7464,7 +7529,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x12unmeasured_command\x18\x84\x01 \x01(\bR\x11unmeasuredCommand\x12J\n" +
 	"\x13uncompared_baseline\x18\x96\x01 \x01(\v2\x18.karasu.v1.ConfigurationR\x12uncomparedBaseline\x12\x1c\n" +
 	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x12+\n" +
-	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSeconds\"\xbe\x02\n" +
+	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSeconds\x12O\n" +
+	"\x13forecast_comparison\x18\xde\x01 \x01(\v2\x1d.karasu.v1.ForecastComparisonR\x12forecastComparison\"\xbe\x02\n" +
 	"\tCloseCall\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.karasu.v1.CloseCallKindR\x04kind\x12>\n" +
 	"\rconfiguration\x18\x02 \x01(\v2\x18.karasu.v1.ConfigurationR\rconfiguration\x12\x10\n" +
@@ -7544,13 +7610,14 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\"d\n" +
 	"\x12UndoReportResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\x12 \n" +
-	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"\xad\x01\n" +
+	"\x03run\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\x03run\"\xdb\x01\n" +
 	"\x10GetSearchRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1a\n" +
 	"\bverdicts\x18\x02 \x01(\bR\bverdicts\x12\x1c\n" +
 	"\tforecasts\x18\x03 \x01(\bR\tforecasts\x12\x1a\n" +
 	"\bstanding\x18P \x01(\bR\bstanding\x121\n" +
-	"\x06script\x18\xdc\x01 \x01(\v2\x18.karasu.v1.PresentScriptR\x06script\"A\n" +
+	"\x06script\x18\xdc\x01 \x01(\v2\x18.karasu.v1.PresentScriptR\x06script\x12,\n" +
+	"\x11compare_forecasts\x18\xdd\x01 \x01(\bR\x10compareForecasts\"A\n" +
 	"\x11GetSearchResponse\x12,\n" +
 	"\x05state\x18\x01 \x01(\v2\x16.karasu.v1.SearchStateR\x05state\"\x15\n" +
 	"\x13ListSearchesRequest\"J\n" +
@@ -7592,7 +7659,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tobjection\x18\a \x01(\tR\tobjection\x12 \n" +
 	"\fis_in_script\x18\b \x01(\bR\n" +
 	"isInScript\x12\x14\n" +
-	"\x05notes\x18\t \x03(\tR\x05notes\"\xba\x0f\n" +
+	"\x05notes\x18\t \x03(\tR\x05notes\"\x8b\x10\n" +
 	"\x11RecommendResponse\x12*\n" +
 	"\x06answer\x18\xdc\x01 \x01(\v2\x11.karasu.v1.AnswerR\x06answer\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -7651,7 +7718,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12*\n" +
 	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArriving\x12\x1c\n" +
 	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x12+\n" +
-	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSecondsB\a\n" +
+	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSeconds\x12O\n" +
+	"\x13forecast_comparison\x18\xde\x01 \x01(\v2\x1d.karasu.v1.ForecastComparisonR\x12forecastComparisonB\a\n" +
 	"\x05_best\"\xe3\x03\n" +
 	"\aSources\x12$\n" +
 	"\rorganisations\x18\x01 \x01(\rR\rorganisations\x12\x12\n" +
@@ -7700,9 +7768,10 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x06_score\"_\n" +
 	"\x11ListPeersResponse\x12%\n" +
 	"\x05peers\x18\x01 \x03(\v2\x0f.karasu.v1.PeerR\x05peers\x12#\n" +
-	"\rclone_warning\x18\x02 \x01(\tR\fcloneWarning\"%\n" +
+	"\rclone_warning\x18\x02 \x01(\tR\fcloneWarning\"R\n" +
 	"\x11ListTopicsRequest\x12\x10\n" +
-	"\x03all\x18\x01 \x01(\bR\x03all\"\xdd\x02\n" +
+	"\x03all\x18\x01 \x01(\bR\x03all\x12+\n" +
+	"\x11compare_forecasts\x18\x02 \x01(\bR\x10compareForecasts\"\xdd\x02\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05peers\x18\x02 \x01(\rR\x05peers\x12\x1f\n" +
@@ -7718,9 +7787,11 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\fannounced_by\x18\t \x03(\tR\vannouncedBy\x12\x16\n" +
 	"\x06joined\x18\n" +
 	" \x01(\bR\x06joined\x12\x18\n" +
-	"\aprogram\x18\v \x01(\tR\aprogram\">\n" +
+	"\aprogram\x18\v \x01(\tR\aprogram\"\xc4\x01\n" +
 	"\x12ListTopicsResponse\x12(\n" +
-	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\"\xa6\x03\n" +
+	"\x06topics\x18\x01 \x03(\v2\x10.karasu.v1.TopicR\x06topics\x12N\n" +
+	"\x13forecast_comparison\x18\x02 \x01(\v2\x1d.karasu.v1.ForecastComparisonR\x12forecastComparison\x124\n" +
+	"\x16programs_without_peers\x18\x03 \x03(\tR\x14programsWithoutPeers\"\xa6\x03\n" +
 	"\x13PreviewShareRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12%\n" +
 	"\x0eruntime_models\x18\x02 \x01(\bR\rruntimeModels\x12\x18\n" +
@@ -8022,78 +8093,79 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*Doubt)(nil),                        // 79: karasu.v1.Doubt
 	(*ProductionSize)(nil),               // 80: karasu.v1.ProductionSize
 	(*RequestAdvice)(nil),                // 81: karasu.v1.RequestAdvice
-	(*JobAnalysis)(nil),                  // 82: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 83: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 84: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 85: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 86: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 87: karasu.v1.Refusal
-	(*Record)(nil),                       // 88: karasu.v1.Record
-	(*RunSummary)(nil),                   // 89: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 90: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 91: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 92: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 93: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 94: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 95: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 96: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 97: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 98: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 99: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 100: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 101: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 102: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 103: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 104: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 105: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 106: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 107: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 108: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 109: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 110: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 111: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 112: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 113: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 114: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 115: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 116: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 117: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 118: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 119: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 120: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 121: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 122: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 123: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 124: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 125: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 126: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 127: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 128: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 129: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 130: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 131: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 132: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 133: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 134: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 135: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 136: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 137: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 138: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 139: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 140: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 141: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 142: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 143: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 144: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 145: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 146: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 147: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 148: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 149: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 150: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 151: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 152: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 153: karasu.v1.BackupResponse
+	(*ForecastComparison)(nil),           // 82: karasu.v1.ForecastComparison
+	(*JobAnalysis)(nil),                  // 83: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 84: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 85: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 86: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 87: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 88: karasu.v1.Refusal
+	(*Record)(nil),                       // 89: karasu.v1.Record
+	(*RunSummary)(nil),                   // 90: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 91: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 92: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 93: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 94: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 95: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 96: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 97: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 98: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 99: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 100: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 101: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 102: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 103: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 104: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 105: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 106: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 107: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 108: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 109: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 110: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 111: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 112: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 113: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 114: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 115: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 116: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 117: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 118: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 119: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 120: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 121: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 122: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 123: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 124: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 125: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 126: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 127: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 128: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 129: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 130: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 131: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 132: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 133: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 134: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 135: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 136: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 137: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 138: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 139: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 140: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 141: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 142: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 143: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 144: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 145: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 146: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 147: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 148: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 149: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 150: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 151: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 152: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 153: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 154: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
 	70,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
@@ -8147,179 +8219,182 @@ var file_karasu_v1_api_proto_depIdxs = []int32{
 	28,  // 48: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
 	7,   // 49: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
 	7,   // 50: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	3,   // 51: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	7,   // 52: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	7,   // 53: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	7,   // 54: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	7,   // 55: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	7,   // 56: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	22,  // 57: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	8,   // 58: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	7,   // 59: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	27,  // 60: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	7,   // 61: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	25,  // 62: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	7,   // 63: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 64: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	72,  // 65: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 66: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	73,  // 67: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
-	27,  // 68: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	23,  // 69: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	27,  // 70: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	8,   // 71: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	47,  // 72: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
-	27,  // 73: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	27,  // 74: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	22,  // 75: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	7,   // 76: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	47,  // 77: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
-	7,   // 78: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
-	7,   // 79: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
-	66,  // 80: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
-	4,   // 81: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
-	23,  // 82: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
-	23,  // 83: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
-	5,   // 84: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
-	7,   // 85: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
-	48,  // 86: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
-	23,  // 87: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	24,  // 88: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	23,  // 89: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	23,  // 90: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	25,  // 91: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	82,  // 92: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	77,  // 93: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	7,   // 94: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	23,  // 95: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	83,  // 96: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	84,  // 97: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	23,  // 98: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	85,  // 99: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	50,  // 100: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	23,  // 101: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	78,  // 102: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	86,  // 103: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	79,  // 104: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	23,  // 105: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	80,  // 106: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	28,  // 107: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 108: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	67,  // 109: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	68,  // 110: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	87,  // 111: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	52,  // 112: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	55,  // 113: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	88,  // 114: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	89,  // 115: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	90,  // 116: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	91,  // 117: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	92,  // 118: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	93,  // 119: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	94,  // 120: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	95,  // 121: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	96,  // 122: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	97,  // 123: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	59,  // 124: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	60,  // 125: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	58,  // 126: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	59,  // 127: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	69,  // 128: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	64,  // 129: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	63,  // 130: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	62,  // 131: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	65,  // 132: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	12,  // 133: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	14,  // 134: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	18,  // 135: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	20,  // 136: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	98,  // 137: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	99,  // 138: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	100, // 139: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	101, // 140: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	102, // 141: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	32,  // 142: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	34,  // 143: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	36,  // 144: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	38,  // 145: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	40,  // 146: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	42,  // 147: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	44,  // 148: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	46,  // 149: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	103, // 150: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	104, // 151: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	105, // 152: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	106, // 153: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	107, // 154: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	108, // 155: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	109, // 156: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	110, // 157: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	111, // 158: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	112, // 159: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	113, // 160: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	114, // 161: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	51,  // 162: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	115, // 163: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	116, // 164: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	54,  // 165: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	117, // 166: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	118, // 167: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	119, // 168: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	120, // 169: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	121, // 170: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	57,  // 171: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	122, // 172: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	123, // 173: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	124, // 174: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	125, // 175: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	13,  // 176: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	16,  // 177: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	19,  // 178: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	21,  // 179: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	126, // 180: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	127, // 181: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	128, // 182: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	129, // 183: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	130, // 184: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	33,  // 185: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	35,  // 186: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	37,  // 187: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	39,  // 188: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	41,  // 189: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	43,  // 190: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	45,  // 191: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	49,  // 192: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	131, // 193: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	132, // 194: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	133, // 195: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	134, // 196: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	135, // 197: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	136, // 198: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	137, // 199: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	138, // 200: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	139, // 201: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	140, // 202: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	141, // 203: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	142, // 204: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	53,  // 205: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	143, // 206: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	144, // 207: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	56,  // 208: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	145, // 209: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	146, // 210: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	147, // 211: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	148, // 212: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	149, // 213: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	61,  // 214: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	150, // 215: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	151, // 216: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	152, // 217: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	153, // 218: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	176, // [176:219] is the sub-list for method output_type
-	133, // [133:176] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	82,  // 51: karasu.v1.SearchState.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	3,   // 52: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	7,   // 53: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	7,   // 54: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	7,   // 55: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	7,   // 56: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	7,   // 57: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	22,  // 58: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	8,   // 59: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	7,   // 60: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	27,  // 61: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	7,   // 62: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	25,  // 63: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	7,   // 64: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 65: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	72,  // 66: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 67: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	73,  // 68: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
+	27,  // 69: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	23,  // 70: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	27,  // 71: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	8,   // 72: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	47,  // 73: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
+	27,  // 74: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	27,  // 75: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	22,  // 76: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	7,   // 77: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	47,  // 78: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
+	7,   // 79: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
+	7,   // 80: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
+	66,  // 81: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
+	4,   // 82: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
+	23,  // 83: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
+	23,  // 84: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
+	5,   // 85: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
+	7,   // 86: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
+	48,  // 87: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
+	23,  // 88: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	24,  // 89: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	23,  // 90: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	23,  // 91: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	25,  // 92: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	83,  // 93: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	77,  // 94: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	7,   // 95: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	23,  // 96: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	84,  // 97: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	85,  // 98: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	23,  // 99: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	86,  // 100: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	50,  // 101: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	23,  // 102: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	78,  // 103: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	87,  // 104: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	79,  // 105: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	23,  // 106: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	80,  // 107: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	28,  // 108: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 109: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	82,  // 110: karasu.v1.RecommendResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	67,  // 111: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	68,  // 112: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	88,  // 113: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	52,  // 114: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	55,  // 115: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	82,  // 116: karasu.v1.ListTopicsResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	89,  // 117: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	90,  // 118: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	91,  // 119: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	92,  // 120: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	93,  // 121: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	94,  // 122: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	95,  // 123: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	96,  // 124: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	97,  // 125: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	98,  // 126: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	59,  // 127: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	60,  // 128: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	58,  // 129: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	59,  // 130: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	69,  // 131: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	64,  // 132: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	63,  // 133: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	62,  // 134: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	65,  // 135: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	12,  // 136: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	14,  // 137: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	18,  // 138: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	20,  // 139: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	99,  // 140: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	100, // 141: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	101, // 142: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	102, // 143: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	103, // 144: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	32,  // 145: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	34,  // 146: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	36,  // 147: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	38,  // 148: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	40,  // 149: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	42,  // 150: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	44,  // 151: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	46,  // 152: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	104, // 153: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	105, // 154: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	106, // 155: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	107, // 156: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	108, // 157: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	109, // 158: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	110, // 159: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	111, // 160: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	112, // 161: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	113, // 162: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	114, // 163: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	115, // 164: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	51,  // 165: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	116, // 166: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	117, // 167: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	54,  // 168: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	118, // 169: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	119, // 170: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	120, // 171: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	121, // 172: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	122, // 173: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	57,  // 174: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	123, // 175: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	124, // 176: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	125, // 177: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	126, // 178: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	13,  // 179: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	16,  // 180: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	19,  // 181: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	21,  // 182: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	127, // 183: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	128, // 184: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	129, // 185: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	130, // 186: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	131, // 187: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	33,  // 188: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	35,  // 189: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	37,  // 190: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	39,  // 191: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	41,  // 192: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	43,  // 193: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	45,  // 194: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	49,  // 195: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	132, // 196: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	133, // 197: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	134, // 198: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	135, // 199: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	136, // 200: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	137, // 201: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	138, // 202: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	139, // 203: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	140, // 204: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	141, // 205: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	142, // 206: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	143, // 207: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	53,  // 208: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	144, // 209: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	145, // 210: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	56,  // 211: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	146, // 212: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	147, // 213: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	148, // 214: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	149, // 215: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	150, // 216: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	61,  // 217: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	151, // 218: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	152, // 219: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	153, // 220: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	154, // 221: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	179, // [179:222] is the sub-list for method output_type
+	136, // [136:179] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -8331,6 +8406,7 @@ func file_karasu_v1_api_proto_init() {
 	file_karasu_v1_checkpoint_proto_init()
 	file_karasu_v1_circle_proto_init()
 	file_karasu_v1_commons_proto_init()
+	file_karasu_v1_comparison_proto_init()
 	file_karasu_v1_doubt_proto_init()
 	file_karasu_v1_elastic_proto_init()
 	file_karasu_v1_execution_proto_init()

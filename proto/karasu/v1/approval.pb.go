@@ -658,7 +658,7 @@ type PreviewRetractionResponse struct {
 	Jobs []string `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	// The topics of those workloads.
 	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
-	// These include the revisions of other jobs that were waiting for the next batch.
+	// The revisions of other jobs go on waiting for their batch.
 	Changes       *RecordChanges `protobuf:"bytes,3,opt,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -273,9 +273,11 @@ type DescribeTopicRequest struct {
 	// Lists only the contributors whose name or id contains this text. It changes no figure.
 	Contributor string `protobuf:"bytes,2,opt,name=contributor,proto3" json:"contributor,omitempty"`
 	// Selects nearest_curves; 0 is unknown.
-	InputBytes    float64 `protobuf:"fixed64,3,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	InputBytes float64 `protobuf:"fixed64,3,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	// Add each program's forecast_comparison.
+	CompareForecasts bool `protobuf:"varint,4,opt,name=compare_forecasts,json=compareForecasts,proto3" json:"compare_forecasts,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DescribeTopicRequest) Reset() {
@@ -327,6 +329,13 @@ func (x *DescribeTopicRequest) GetInputBytes() float64 {
 		return x.InputBytes
 	}
 	return 0
+}
+
+func (x *DescribeTopicRequest) GetCompareForecasts() bool {
+	if x != nil {
+		return x.CompareForecasts
+	}
+	return false
 }
 
 type DescribeTopicResponse struct {
@@ -537,9 +546,13 @@ type PooledProgram struct {
 	// The GPU models on which the program has completed, fastest first. It is empty if there are fewer than two.
 	Gpus []*PooledGpu `protobuf:"bytes,15,rep,name=gpus,proto3" json:"gpus,omitempty"`
 	// The infrastructure whose prices give the costs of those models, or empty if none has two of them.
-	GpuPricesOf   string `protobuf:"bytes,16,opt,name=gpu_prices_of,json=gpuPricesOf,proto3" json:"gpu_prices_of,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GpuPricesOf string `protobuf:"bytes,16,opt,name=gpu_prices_of,json=gpuPricesOf,proto3" json:"gpu_prices_of,omitempty"`
+	// Those of the workloads that are this home's. The model has their private runs, which no other daemon knows.
+	OwnWorkloads uint32 `protobuf:"varint,17,opt,name=own_workloads,json=ownWorkloads,proto3" json:"own_workloads,omitempty"`
+	// For the caller's 30 latest jobs of the program that have three measured sizes. Absent without one, or without a peer.
+	ForecastComparison *ForecastComparison `protobuf:"bytes,18,opt,name=forecast_comparison,json=forecastComparison,proto3" json:"forecast_comparison,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *PooledProgram) Reset() {
@@ -682,6 +695,20 @@ func (x *PooledProgram) GetGpuPricesOf() string {
 		return x.GpuPricesOf
 	}
 	return ""
+}
+
+func (x *PooledProgram) GetOwnWorkloads() uint32 {
+	if x != nil {
+		return x.OwnWorkloads
+	}
+	return 0
+}
+
+func (x *PooledProgram) GetForecastComparison() *ForecastComparison {
+	if x != nil {
+		return x.ForecastComparison
+	}
+	return nil
 }
 
 // PooledGpu is what a new job of a program can expect of one GPU of a model.
@@ -1770,7 +1797,7 @@ var File_karasu_v1_commons_proto protoreflect.FileDescriptor
 
 const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\n" +
-	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\x1a\x17karasu/v1/scaling.proto\"-\n" +
+	"\x17karasu/v1/commons.proto\x12\tkarasu.v1\x1a\x1akarasu/v1/comparison.proto\x1a\x17karasu/v1/scaling.proto\"-\n" +
 	"\x13ListProgramsRequest\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\"\x8f\x01\n" +
 	"\x14ListProgramsResponse\x123\n" +
@@ -1782,12 +1809,13 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\rorganisations\x18\x02 \x01(\rR\rorganisations\x12\x1c\n" +
 	"\tworkloads\x18\x03 \x01(\rR\tworkloads\x12#\n" +
 	"\rown_workloads\x18\x04 \x01(\rR\fownWorkloads\x12\x16\n" +
-	"\x06topics\x18\x05 \x03(\tR\x06topics\"o\n" +
+	"\x06topics\x18\x05 \x03(\tR\x06topics\"\x9c\x01\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12 \n" +
 	"\vcontributor\x18\x02 \x01(\tR\vcontributor\x12\x1f\n" +
 	"\vinput_bytes\x18\x03 \x01(\x01R\n" +
-	"inputBytes\"\xed\x05\n" +
+	"inputBytes\x12+\n" +
+	"\x11compare_forecasts\x18\x04 \x01(\bR\x10compareForecasts\"\xed\x05\n" +
 	"\x15DescribeTopicResponse\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12$\n" +
@@ -1805,7 +1833,7 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\x0etotal_programs\x18\r \x01(\rR\rtotalPrograms\x12I\n" +
 	"\x0finfrastructures\x18\x0e \x03(\v2\x1f.karasu.v1.SizingInfrastructureR\x0finfrastructures\x12\x14\n" +
 	"\x05notes\x18\x0f \x03(\tR\x05notes\x12?\n" +
-	"\x0enearest_curves\x18\x10 \x03(\v2\x18.karasu.v1.MeasuredCurveR\rnearestCurves\"\x80\x05\n" +
+	"\x0enearest_curves\x18\x10 \x03(\v2\x18.karasu.v1.MeasuredCurveR\rnearestCurves\"\xf5\x05\n" +
 	"\rPooledProgram\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_class\x18\x02 \x01(\bR\aisClass\x12$\n" +
@@ -1826,7 +1854,9 @@ const file_karasu_v1_commons_proto_rawDesc = "" +
 	"\boutliers\x18\r \x03(\v2\x1b.karasu.v1.OutlyingWorkloadR\boutliers\x12%\n" +
 	"\x0etotal_outliers\x18\x0e \x01(\rR\rtotalOutliers\x12(\n" +
 	"\x04gpus\x18\x0f \x03(\v2\x14.karasu.v1.PooledGpuR\x04gpus\x12\"\n" +
-	"\rgpu_prices_of\x18\x10 \x01(\tR\vgpuPricesOf\"\xa7\x02\n" +
+	"\rgpu_prices_of\x18\x10 \x01(\tR\vgpuPricesOf\x12#\n" +
+	"\rown_workloads\x18\x11 \x01(\rR\fownWorkloads\x12N\n" +
+	"\x13forecast_comparison\x18\x12 \x01(\v2\x1d.karasu.v1.ForecastComparisonR\x12forecastComparison\"\xa7\x02\n" +
 	"\tPooledGpu\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x1d\n" +
@@ -1962,6 +1992,7 @@ var file_karasu_v1_commons_proto_goTypes = []any{
 	(*ImportRecordsResponse)(nil), // 19: karasu.v1.ImportRecordsResponse
 	(*ImportedRecords)(nil),       // 20: karasu.v1.ImportedRecords
 	(*MeasuredCurve)(nil),         // 21: karasu.v1.MeasuredCurve
+	(*ForecastComparison)(nil),    // 22: karasu.v1.ForecastComparison
 }
 var file_karasu_v1_commons_proto_depIdxs = []int32{
 	3,  // 0: karasu.v1.ListProgramsResponse.programs:type_name -> karasu.v1.KnownProgram
@@ -1977,24 +2008,25 @@ var file_karasu_v1_commons_proto_depIdxs = []int32{
 	0,  // 10: karasu.v1.PooledProgram.own_verdict:type_name -> karasu.v1.Verdict
 	8,  // 11: karasu.v1.PooledProgram.outliers:type_name -> karasu.v1.OutlyingWorkload
 	7,  // 12: karasu.v1.PooledProgram.gpus:type_name -> karasu.v1.PooledGpu
-	0,  // 13: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
-	13, // 14: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
-	0,  // 15: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
-	21, // 16: karasu.v1.TopicCurve.measured:type_name -> karasu.v1.MeasuredCurve
-	20, // 17: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
-	4,  // 18: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
-	16, // 19: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
-	18, // 20: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
-	1,  // 21: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
-	5,  // 22: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
-	17, // 23: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
-	19, // 24: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
-	2,  // 25: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	22, // 13: karasu.v1.PooledProgram.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	0,  // 14: karasu.v1.TopicContributor.verdict:type_name -> karasu.v1.Verdict
+	13, // 15: karasu.v1.TopicCurve.points:type_name -> karasu.v1.TopicCurvePoint
+	0,  // 16: karasu.v1.TopicCurve.verdict:type_name -> karasu.v1.Verdict
+	21, // 17: karasu.v1.TopicCurve.measured:type_name -> karasu.v1.MeasuredCurve
+	20, // 18: karasu.v1.ImportRecordsResponse.results:type_name -> karasu.v1.ImportedRecords
+	4,  // 19: karasu.v1.CommonsService.DescribeTopic:input_type -> karasu.v1.DescribeTopicRequest
+	16, // 20: karasu.v1.CommonsService.ExportRecords:input_type -> karasu.v1.ExportRecordsRequest
+	18, // 21: karasu.v1.CommonsService.ImportRecords:input_type -> karasu.v1.ImportRecordsRequest
+	1,  // 22: karasu.v1.ProgramService.ListPrograms:input_type -> karasu.v1.ListProgramsRequest
+	5,  // 23: karasu.v1.CommonsService.DescribeTopic:output_type -> karasu.v1.DescribeTopicResponse
+	17, // 24: karasu.v1.CommonsService.ExportRecords:output_type -> karasu.v1.ExportRecordsResponse
+	19, // 25: karasu.v1.CommonsService.ImportRecords:output_type -> karasu.v1.ImportRecordsResponse
+	2,  // 26: karasu.v1.ProgramService.ListPrograms:output_type -> karasu.v1.ListProgramsResponse
+	23, // [23:27] is the sub-list for method output_type
+	19, // [19:23] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_commons_proto_init() }
@@ -2002,6 +2034,7 @@ func file_karasu_v1_commons_proto_init() {
 	if File_karasu_v1_commons_proto != nil {
 		return
 	}
+	file_karasu_v1_comparison_proto_init()
 	file_karasu_v1_scaling_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -81,7 +81,7 @@ func (c StatusCmd) Run(a *cmdutil.App) error {
 			fmt.Fprintf(w, "%-12s  %s\n", name, report.Clean(addr))
 		}
 		if s.GetDefaultPortTaken() {
-			fmt.Fprintf(w, "%-12s  the default port is taken, so peers cannot connect; set network.listen\n", "")
+			fmt.Fprintf(w, "%-12s  the port is taken, so peers cannot connect, but private work goes on; free it, or set network.listen\n", "port")
 		}
 		fmt.Fprintf(w, "runs          %s of %s\n", report.Number(s.GetRuns()), report.Counted(s.GetWorkloads(), "workload"))
 		if n := s.GetExecutions(); n > 0 {

@@ -2,7 +2,6 @@ package chart
 
 import (
 	"image/color"
-	"slices"
 
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
@@ -18,19 +17,7 @@ const titleColumns = 36
 
 // WriteScalingSVG draws a job's speed-up and parallel efficiency side by side, with the peers' curve.
 func WriteScalingSVG(path, job, infrastructure string, s *karasuv1.Scaling) error {
-	return saveFigures(path, job, scalingPlots(infrastructure, withoutFarForecasts(s))...)
-}
-
-// withoutFarForecasts ends a curve at its largest measured or advised size, unless that leaves no curve.
-func withoutFarForecasts(s *karasuv1.Scaling) *karasuv1.Scaling {
-	for last, p := range slices.Backward(s.GetPoints()) {
-		if last > 0 && (p.GetRuns() > 0 || p.GetNodes() == s.GetChosenNodes()) {
-			s = proto.CloneOf(s)
-			s.Points = s.GetPoints()[:last+1]
-			break
-		}
-	}
-	return s
+	return saveFigures(path, job, scalingPlots(infrastructure, report.WithoutFarForecasts(s))...)
 }
 
 // scalingPanel is one way to show speed-ups.

@@ -12,12 +12,12 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-// How much of an overview is printed; --json has all of it.
-const shownOrganisations, shownTopics = 12, 20
+// shownOrganisations are printed; --json has all of them.
+const shownOrganisations = 12
 
-// Print describes the hubs, organisations and topics. Topics with the algorithm of one of the
+// Print describes the hubs, the organisations and some topics. Topics with the algorithm of one of the
 // user's own topics come first; the comparison is local.
-func (c *Community) Print(w *bytes.Buffer, ownTopics []string) {
+func (c *Community) Print(w *bytes.Buffer, ownTopics []string, shownTopics int) {
 	fmt.Fprintf(w, "Hubs of %s:\n", c.Title())
 	for _, hub := range c.Hubs {
 		state := "reachable"
@@ -33,7 +33,7 @@ func (c *Community) Print(w *bytes.Buffer, ownTopics []string) {
 		fmt.Fprintln(w, "No organisation has published anything here yet.")
 	default:
 		c.printOrganisations(w)
-		c.printTopics(w, ownTopics)
+		c.printTopics(w, ownTopics, shownTopics)
 	}
 }
 
@@ -52,7 +52,7 @@ func (c *Community) printOrganisations(w *bytes.Buffer) {
 		report.Plural(total, "organisation publishes", "organisations publish"), report.Listed(names))
 }
 
-func (c *Community) printTopics(w *bytes.Buffer, ownTopics []string) {
+func (c *Community) printTopics(w *bytes.Buffer, ownTopics []string, shownTopics int) {
 	own := make(map[string]bool)
 	for _, name := range ownTopics {
 		own[programOf(name)] = true
@@ -64,6 +64,10 @@ func (c *Community) printTopics(w *bytes.Buffer, ownTopics []string) {
 		} else {
 			others = append(others, topic)
 		}
+	}
+	if shownTopics == 0 {
+		fmt.Fprintf(w, "You run the algorithms of %d of its %s; --dry-run lists them.\n", len(matching), report.Counted(c.Overview.GetTotalTopics(), "topic"))
+		return
 	}
 	topics := slices.Concat(matching, others)
 	topics = topics[:min(len(topics), shownTopics)]

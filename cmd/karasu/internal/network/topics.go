@@ -2,6 +2,7 @@ package network
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
@@ -27,6 +28,9 @@ With --all, NODES counts the contributors and hubs that announce a topic, and MA
 the highest count that one of them claims. Topics matching network.subscribe are fetched
 automatically; with network.keep = "used", only the programs that you publish or ask about are.
 
+Once five of your jobs have a peer and three measured sizes, it also says how well those sizes
+could be forecast with and without peers.
+
 Examples:
 
   karasu topics
@@ -36,7 +40,7 @@ Examples:
 
 // Run lists topics.
 func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
-	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All})
+	res, err := cmdutil.Call(a, cmdutil.Daemon.ListTopics, &karasuv1.ListTopicsRequest{All: c.All, CompareForecasts: true})
 	if err != nil {
 		return err
 	}
@@ -44,6 +48,7 @@ func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 		defer a.NoteKeepsUsed()
 	}
 	return c.JSONFlag.Show(a, res, func(w *bytes.Buffer) {
+		defer printWorth(w, res)
 		if c.All {
 			c.table(w, res.GetTopics())
 			return
@@ -55,6 +60,13 @@ func (topicsListCmd) Run(a *cmdutil.App, c *TopicsCmd) error {
 		}
 		t.HideUnknown("COUNTS AS").Print(w, "No topics are known yet.")
 	})
+}
+
+// printWorth says what peers' records were worth to the user's jobs.
+func printWorth(w *bytes.Buffer, res *karasuv1.ListTopicsResponse) {
+	if text := report.WorthOfPeers(res); len(text) > 0 {
+		fmt.Fprintf(w, "\n%s\n", strings.Join(text, "\n"))
+	}
 }
 
 // table is of what the network knows.

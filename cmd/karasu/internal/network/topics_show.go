@@ -43,7 +43,7 @@ func (c topicsShowCmd) Run(a *cmdutil.App, flags *TopicsCmd) error {
 	if err != nil {
 		return err
 	}
-	res, err := service.DescribeTopic(a.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{Topic: c.Topic, InputBytes: float64(c.Input)}))
+	res, err := service.DescribeTopic(a.Ctx, connect.NewRequest(&karasuv1.DescribeTopicRequest{Topic: c.Topic, InputBytes: float64(c.Input), CompareForecasts: true}))
 	if err != nil {
 		return err
 	}
@@ -101,6 +101,9 @@ func printContributors(w *bytes.Buffer, m *karasuv1.DescribeTopicResponse, now t
 	}
 	for _, p := range m.GetPrograms() {
 		fmt.Fprintln(w, report.PoolText(p))
+		if c := p.GetForecastComparison(); c != nil {
+			fmt.Fprintln(w, report.ComparisonOfJobs(c, p.GetName()))
+		}
 	}
 	if compared := len(m.GetPrograms()); uint32(compared) < m.GetTotalPrograms() {
 		fmt.Fprintf(w, "Contributors are compared in only %d of %s programs; name one to see more.\n", compared, report.Number(m.GetTotalPrograms()))

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/node/api/invite"
+	"github.com/karasu-project/karasu/node/base/statefile"
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/report"
@@ -18,8 +20,17 @@ import (
 	"github.com/karasu-project/karasu/store/commons"
 )
 
-// foundIfNeeded founds the circle of --circle, unless the daemon is in it.
+// foundIfNeeded founds the circle of --circle, unless the daemon is in it. Of several such commands at once, one founds
+// it. The others wait, since they would otherwise take its new port and its restart for faults.
 func (c inviteCreateCmd) foundIfNeeded(a *cmdutil.App, conn *client.Conn) error {
+	home, err := a.LocateHome()
+	if mayFound := c.Circle != "" && a.API == "" && err == nil && home.HasIdentity(); !mayFound {
+		return c.foundUnlessMember(a, conn)
+	}
+	return statefile.Locked(filepath.Join(home.DataDir, "founding"), func() error { return c.foundUnlessMember(a, conn) })
+}
+
+func (c inviteCreateCmd) foundUnlessMember(a *cmdutil.App, conn *client.Conn) error {
 	members, err := cmdutil.Call(a, cmdutil.Daemon.ListMembers, &karasuv1.ListMembersRequest{})
 	if err != nil {
 		return err
@@ -110,7 +121,7 @@ func (f *founding) preview() error {
 		asMember.printPublication(f.app, w, own, f.home, f.Org)
 		printWithheld(w, own.GetWithheld())
 		fmt.Fprintf(w, "\nThis home becomes the hub of circle %s, and keeps all its runs.\n", f.Circle)
-		fmt.Fprintln(w, "Current and future members see your organisation's name, addresses, topics and any records above.")
+		fmt.Fprintln(w, readersOfCircle)
 		if len(f.plan.Opens) > 0 {
 			fmt.Fprintf(w, "Its daemon will listen on %s, and accept only members.\n", report.Clean(report.Listed(f.plan.Opens)))
 		}

@@ -55,9 +55,10 @@ func addRequest(a *cmdutil.App, state *karasuv1.SearchState) {
 // productionSize asks the daemon what production gets after a search, and adds that to its state. The size is nil if it gets none.
 func (c searchRunCmd) productionSize(a *cmdutil.App, r trials.Result) (wrapper.Handover, error) {
 	searched := r.Launcher.Searched()
-	res, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job, Script: searched.Script()})
+	res, err := cmdutil.Call(a, cmdutil.Daemon.GetSearch, &karasuv1.GetSearchRequest{Job: c.Job, Script: searched.Script(), CompareForecasts: true})
 	decided := res.GetState()
 	r.State.Answer, r.State.Production, r.State.Request = decided.GetAnswer(), decided.GetProduction(), decided.GetRequest()
+	r.State.ForecastComparison = decided.GetForecastComparison()
 	return searched.Explain(decided.GetAnswer()), err
 }
 

@@ -60,7 +60,7 @@ func (c searchStartCmd) Run(a *cmdutil.App) error {
 		if peers := s.GetPeers(); peers != "" {
 			fmt.Fprintln(w, report.Clean(peers))
 		}
-		printWarmStart(w, s)
+		printWorthOfPeers(w, s)
 		fmt.Fprintln(w)
 		report.PrintReservations(w, s)
 		report.PrintSuggestion(w, c.Job, s.GetNext(), report.StandingOf(s).Explained(c.Explain))

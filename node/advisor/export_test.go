@@ -1,0 +1,12 @@
+package advisor
+
+import "context"
+
+// HindcastErrors returns both errors of a job, whether or not it has a peer.
+func (a *Advisor) HindcastErrors(ctx context.Context, job string) (withPeers, withoutPeers float64, err error) {
+	h, err := a.hindcastOf(ctx, job)
+	if h == nil {
+		return 0, 0, err
+	}
+	return h.withPeers, h.withoutPeers, err
+}
