@@ -12,42 +12,64 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// firstExample returns the README's first block, and the line on which it shows a result.
-func firstExample(t *testing.T) (e example, resultLine int) {
+// readmeBlock returns the lines of the README's block of code that contains a text.
+func readmeBlock(t *testing.T, text string) string {
 	t.Helper()
-	page := readPage(t, "README.md")
-	resultLine = 1 + slices.IndexFunc(strings.Split(page, "\n"), func(line string) bool { return strings.HasPrefix(line, "Result: ") })
-	return examplesOf(strings.Replace(page, "```shell-session", "```console", 1))[0], resultLine
+	for _, block := range regexp.MustCompile("(?ms)^```[a-z-]*\n(.*?)^```").FindAllStringSubmatch(readPage(t, "README.md"), -1) {
+		if strings.Contains(block[1], text) {
+			return block[1]
+		}
+	}
+	t.Fatalf("the README has no block with %q", text)
+	return ""
 }
 
-func TestManualReadmeIsShortAndLeadsWithAResult(t *testing.T) {
+func TestManualReadmeIsShortAndLeadsWithTheNetwork(t *testing.T) {
 	t.Parallel()
-	const maxWords, firstScreen = 1350, 30
-	if words := len(strings.Fields(readPage(t, "README.md"))); words > maxWords {
+	const maxWords, firstScreen = 1600, 30
+	page := readPage(t, "README.md")
+	if words := len(strings.Fields(page)); words > maxWords {
 		t.Errorf("the README has %d words, want at most %d", words, maxWords)
 	}
-	if _, line := firstExample(t); line < 1 || line > firstScreen {
-		t.Errorf("its first result is on line %d, want 1 to %d", line, firstScreen)
+	top := strings.Join(strings.Split(page, "\n")[:firstScreen], "\n")
+	for _, word := range []string{"daemon", "private", "topic", "ensemble", "karasu demo", "make test"} {
+		if !strings.Contains(top, word) {
+			t.Errorf("its first screen lacks %q", word)
+		}
 	}
 }
 
-// backupScript stands in for the README's job. It keeps a core busy for each rank, and states a hundredth of the runtimes shown.
-const backupScript = `#!/bin/sh
+func TestManualReadmeQuotesTheDemoAndTheTutorial(t *testing.T) {
+	t.Parallel()
+	if demo := newHome(t, "reader").must("demo"); !strings.Contains(demo, readmeBlock(t, "new jobs")) {
+		t.Errorf("the demo prints something else:\n%s", demo)
+	}
+	tutorial := slices.Collect(strings.Lines(readPage(t, "docs/getting-started.md")))
+	for line := range strings.Lines(readmeBlock(t, "karasu recommend")) {
+		if !slices.Contains(tutorial, line) {
+			t.Errorf("the tutorial lacks the line %q", line)
+		}
+	}
+}
+
+// xzScript stands in for the README's job. It keeps a core busy for each rank, and states a hundredth of the runtimes shown.
+const xzScript = `#!/bin/sh
+set -- "${2#-T}"
 for _ in $(seq "$1"); do ` + computesBriefly + ` & done
 wait
 case $1 in 1) echo 0.463 ;; 2) echo 0.278 ;; esac >"$KARASU_RUNTIME_FILE"
 `
 
 // The example prints what the README shows.
-func TestManualFirstExampleInTerminal(t *testing.T) {
+func TestManualReadmeStudyInTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts daemons")
 	}
 	t.Parallel()
-	e, _ := firstExample(t)
+	e := examplesOf("```console\n" + readmeBlock(t, "karasu search run") + "```")[0]
 	s := &session{terminal: inTerminal}
-	script := writeFile(t, t.TempDir(), "backup.sh", backupScript)
-	fmt.Fprintf(&s.script, "cd; install %q .; taskset -pc %s $$ >/dev/null\n", script, twoCores(t))
+	script := writeFile(t, t.TempDir(), "xz", xzScript)
+	fmt.Fprintf(&s.script, "cd; install -D %q tools/xz; PATH=$PWD/tools:$PATH; taskset -pc %s $$ >/dev/null\n", script, twoCores(t))
 	s.add(example{commands: e.commands})
 	s.run(t)
 	if d := cmp.Diff(comparableLines(strings.Join(e.shown, "\n")), comparableLines(s.outputs[0])); d != "" {

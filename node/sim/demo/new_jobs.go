@@ -106,12 +106,7 @@ func modelledRuns() (known, unseen []model.Run, _ error) {
 // forecast predicts a run from its labels, its input size and its configuration.
 func (m *member) forecast(ctx context.Context, r model.Run) (Forecast, error) {
 	w := r.Workload
-	return m.forecastOf(ctx, &karasuv1.PredictionTarget{Infrastructure: w.Infrastructure, Framework: w.Framework, Algorithm: w.Algorithm, InputBytes: w.InputBytes}, r)
-}
-
-// forecastOf predicts a target on the configuration of a run.
-func (m *member) forecastOf(ctx context.Context, target *karasuv1.PredictionTarget, r model.Run) (Forecast, error) {
-	w := r.Workload
+	target := &karasuv1.PredictionTarget{Infrastructure: w.Infrastructure, Framework: w.Framework, Algorithm: w.Algorithm, InputBytes: w.InputBytes}
 	answer, err := m.app.Advisor().Predict(ctx, &karasuv1.PredictRequest{
 		Target: target, MachineType: r.Configuration.MachineType, Nodes: uint32(r.Configuration.ScaleOut),
 	})

@@ -3,7 +3,6 @@ package demo
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/karasu-project/karasu/node/client"
 	"github.com/karasu-project/karasu/node/share"
@@ -49,12 +48,12 @@ func Showcase(ctx context.Context, o Options, visit func([]Daemon) error) (err e
 	for i, m := range members {
 		daemons[i] = Daemon{m.name, client.Unix(m.socket, client.Options{})}
 	}
-	story, truth, err := newcomer.compareFirstSizes(ctx, plan.searches)
+	truth, err := newcomer.oracleOf(plan.searches[0])
 	if err != nil {
 		return err
 	}
-	if err := newcomer.completeStory(ctx, story, truth, o.steps()); err != nil {
-		return fmt.Errorf("search %s: %w", truth.workload.Job, err)
+	if _, err := newcomer.searchToItsEnd(ctx, truth, "network", o.steps()); err != nil {
+		return err
 	}
 	if o.Simulated {
 		err = errors.Join(newcomer.runFleet(ctx, daemons[0].Conn), newcomer.startTraining(ctx))

@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/share"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/commons"
 	"github.com/karasu-project/karasu/store/wire"
 )
 
@@ -20,28 +21,42 @@ const MaxCostRatio = 3.0
 
 // Story follows one new job from a peer's summary to a recommended cluster.
 type Story struct {
+	// Daemons are the organisations that hold runs.
+	Daemons       []string
 	Workload      model.Workload
 	TargetSeconds float64
-	// Peer has made PeerRuns runs of the job's program, on other data. It is empty if no organisation has.
-	Peer     string
-	PeerRuns int
-	// Alone and WithPeers are the runs on the job's first size.
-	Alone, WithPeers Trial
-	// Best is the run on the size that a search names after Trials trials, or nil if it names none.
-	Best   *Trial
-	Trials int
+	// Source is nil if no organisation has published a summary of the job's program.
+	Source *Source
+	// FirstAnswer is what karasu recommend says before the job's first run.
+	FirstAnswer      *karasuv1.RecommendResponse
+	Alone, WithPeers Searched
 	// OptimumUSD is the cost of the cheapest run that meets the target, among Candidates configurations.
 	OptimumUSD float64
 	Candidates int
+	FirstSizes
+}
+
+// Source is an organisation that has run a program on other data.
+type Source struct {
+	Organisation string
+	// Runs are its private ones, and Summary is what the newcomer has received of them.
+	Runs    []model.Run
+	Summary model.Summary
+}
+
+// Searched is a search that has run until it advised to stop.
+type Searched struct {
+	Trials []Trial
+	// Best is nil if it names no size.
+	Best *Trial
+}
+
+// FirstSizes compares the first sizes of all new jobs.
+type FirstSizes struct {
 	// Of the newcomer's Jobs, peers made the first size of some Better, and of some Worse.
 	Jobs, Better, Worse int
 	// ExcessAlone and ExcessWithPeers are the mean cost of those first sizes above the optimum, as a fraction of it.
 	ExcessAlone, ExcessWithPeers float64
-	// Forecast is nil if the search has tried every size of its best machine type.
-	Forecast *Forecast
-	// Checkpoint and Training are nil unless the runs are simulated.
-	Checkpoint *Checkpoint
-	Training   *Training
 }
 
 // Trial is what the table says of a job on one configuration.
@@ -67,20 +82,21 @@ func (t Trial) excess(optimumUSD float64) float64 {
 	return min(t.USD/optimumUSD, MaxCostRatio) - 1
 }
 
-// Tour is the short form of [Run]. It compares the first sizes of all new jobs, but searches only the first
-// job that peers help, or the very first if they help none. It closes every node that it opened.
+// Tour is the short form of [Run]. It compares the first sizes of all new jobs, but searches only the first of them,
+// whether or not peers help it. It closes every node that it opened.
 func Tour(ctx context.Context, o Options) (_ *Story, err error) {
 	plan, err := split(o)
 	if err != nil {
 		return nil, err
 	}
 	progress := o.progress(len(plan.shared) + 2)
+	o.Simulated = false // the holders need no training jobs
 	peers, err := startHolders(ctx, o, plan, false, progress)
 	defer func() { err = errors.Join(err, stopAll(ctx, peers)) }()
 	if err != nil {
 		return nil, err
 	}
-	m, err := openNode(ctx, o.Dir, nodeOptions{name: Newcomer, mode: share.Off, api: true}, nil)
+	m, err := open(ctx, o.Dir, Newcomer, share.Off, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -89,68 +105,81 @@ func Tour(ctx context.Context, o Options) (_ *Story, err error) {
 		return nil, err
 	}
 
-	story, truth, err := m.compareFirstSizes(ctx, plan.searches)
+	truth, err := m.oracleOf(plan.searches[0])
 	if err != nil {
 		return nil, err
 	}
-	story.Peer, story.PeerRuns = holderOf(truth.workload.Topic(), peers)
-	if err := m.completeStory(ctx, story, truth, o.steps()); err != nil {
-		return nil, fmt.Errorf("search %s: %w", truth.workload.Job, err)
-	}
-	progress("searched " + truth.workload.Job)
-	if !o.Simulated {
-		return story, nil
-	}
-	if story.Checkpoint, err = m.adviseCheckpoint(ctx); err != nil {
+	s := &Story{Daemons: holders()[:len(peers)], Workload: truth.workload, TargetSeconds: truth.target, OptimumUSD: truth.optimum, Candidates: len(truth.configurations)}
+	if s.Source, err = m.sourceOf(ctx, truth.workload.Topic(), peers); err != nil {
 		return nil, err
 	}
-	story.Training, err = m.compareTraining(ctx, peers)
-	return story, err
+	if s.FirstSizes, err = m.compareFirstSizes(ctx, plan.searches); err != nil {
+		return nil, err
+	}
+	if s.FirstAnswer, err = m.app.Advisor().Recommend(ctx, truth.settings("network"), nil); err != nil {
+		return nil, err
+	}
+	// The search with peers is first, because it would also learn from the other one's runs.
+	if s.WithPeers, err = m.searchToItsEnd(ctx, truth, "network", o.steps()); err != nil {
+		return nil, err
+	}
+	s.Alone, err = m.searchToItsEnd(ctx, truth, "solo", o.steps())
+	progress("searched " + truth.workload.Job)
+	return s, err
 }
 
-// holderOf returns the organisation with the most runs in a topic, and their number.
-func holderOf(topic model.Topic, peers []*member) (name string, runs int) {
+func (m *member) oracleOf(job share.Group) (*oracle, error) {
+	return newOracle(job, m.price(job.Workload.Infrastructure))
+}
+
+// sourceOf reads the first summary that the member has received in a topic.
+func (m *member) sourceOf(ctx context.Context, topic model.Topic, peers []*member) (*Source, error) {
+	records, err := m.app.Commons().All(func(t model.Topic) bool { return t == topic })
+	if err != nil {
+		return nil, err
+	}
 	for _, peer := range peers {
-		held := slices.DeleteFunc(slices.Clone(peer.runs), func(r model.Run) bool { return r.Workload.Topic() != topic })
-		if len(held) > runs {
-			name, runs = peer.name, len(held)
+		if !slices.ContainsFunc(records, func(r *commons.Record) bool { return r.Organisation == peer.name }) {
+			continue
+		}
+		preview, err := peer.app.Publication().Preview(ctx, share.Trial{})
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range records {
+			if r.Organisation == peer.name && r.Kind == karasuv1.RecordKind_RECORD_KIND_RUN_SUMMARY {
+				summary, err := commons.DecodeSummary(r)
+				isOtherJob := func(run model.Run) bool {
+					return run.Workload.Topic() != topic || run.Workload.Job != preview.GetPrivateJobNames()[summary.Pseudonym]
+				}
+				return &Source{peer.name, slices.DeleteFunc(slices.Clone(peer.runs), isOtherJob), summary}, err
+			}
 		}
 	}
-	return name, runs
+	return nil, nil
 }
 
-// compareFirstSizes begins a story, and returns the table of the job that it follows.
-func (m *member) compareFirstSizes(ctx context.Context, jobs []share.Group) (_ *Story, followed *oracle, _ error) {
-	s := &Story{Jobs: len(jobs)}
+func (m *member) compareFirstSizes(ctx context.Context, jobs []share.Group) (s FirstSizes, _ error) {
+	s.Jobs = len(jobs)
 	for _, job := range jobs {
-		truth, err := newOracle(job, m.price(job.Workload.Infrastructure))
+		truth, err := m.oracleOf(job)
 		if err != nil {
-			return nil, nil, err
+			return s, err
 		}
-		alone, err := m.firstTrial(ctx, truth, "solo")
-		if err != nil {
-			return nil, nil, err
-		}
-		withPeers, err := m.firstTrial(ctx, truth, "network")
-		if err != nil {
-			return nil, nil, err
+		alone, errAlone := m.firstTrial(ctx, truth, "solo")
+		withPeers, errWithPeers := m.firstTrial(ctx, truth, "network")
+		if err := errors.Join(errAlone, errWithPeers); err != nil {
+			return s, err
 		}
 		s.ExcessAlone += alone.excess(truth.optimum) / float64(s.Jobs)
 		s.ExcessWithPeers += withPeers.excess(truth.optimum) / float64(s.Jobs)
-		isBetter := withPeers.loss() < alone.loss()
-		isFirstBetter := isBetter && s.Better == 0
-		if followed == nil || isFirstBetter {
-			followed, s.Alone, s.WithPeers = truth, alone, withPeers
-		}
-		if isBetter {
+		if withPeers.loss() < alone.loss() {
 			s.Better++
 		} else if withPeers.loss() > alone.loss() {
 			s.Worse++
 		}
 	}
-	s.Workload, s.TargetSeconds = followed.workload, followed.target
-	s.OptimumUSD, s.Candidates = followed.optimum, len(followed.configurations)
-	return s, followed, nil
+	return s, nil
 }
 
 // firstTrial looks up the size that karasu recommend gives a job without runs.
@@ -168,44 +197,24 @@ func (o *oracle) trialOn(size *karasuv1.Configuration) (Trial, error) {
 	return Trial{Run: run, USD: o.prices[c] * run.RuntimeSeconds, InTime: o.valid(run)}, err
 }
 
-// completeStory searches until the search advises to stop, and then predicts a size that it has not tried.
-func (m *member) completeStory(ctx context.Context, s *Story, truth *oracle, maxTrials int) error {
-	settings := truth.settings("network")
+// searchToItsEnd makes trials until the search advises to stop.
+func (m *member) searchToItsEnd(ctx context.Context, truth *oracle, mode string, maxTrials int) (s Searched, err error) {
+	settings := truth.settings(mode)
 	job := settings.GetWorkload().GetJob()
 	state, err := m.app.Advisor().StartSearch(ctx, &karasuv1.StartSearchRequest{Settings: settings})
+	for err == nil && len(s.Trials) < maxTrials && !state.GetNext().GetStop() && !state.GetNext().GetExhausted() {
+		var trial Trial
+		if trial, err = truth.trialOn(state.GetNext().GetPrediction().GetConfiguration()); err == nil {
+			s.Trials = append(s.Trials, trial)
+			state, err = m.report(ctx, job, trial.Run)
+		}
+	}
 	if err != nil {
-		return err
+		return s, fmt.Errorf("search %s: %w", job, err)
 	}
-	tried := map[model.Configuration]bool{}
-	for ; s.Trials < maxTrials; s.Trials++ {
-		next := state.GetNext()
-		if next.GetStop() || next.GetExhausted() {
-			break
-		}
-		trial, err := truth.trialOn(next.GetPrediction().GetConfiguration())
-		if err != nil {
-			return err
-		}
-		tried[trial.Run.Configuration] = true
-		if state, err = m.report(ctx, job, trial.Run); err != nil {
-			return err
-		}
+	if state.GetIncumbent() != nil {
+		s.Best = new(Trial)
+		*s.Best, err = truth.trialOn(state.GetIncumbent().GetConfiguration())
 	}
-	if state.GetIncumbent() == nil {
-		return nil
-	}
-	best, err := truth.trialOn(state.GetIncumbent().GetConfiguration())
-	if err != nil {
-		return err
-	}
-	s.Best = &best
-	for _, c := range slices.Backward(truth.configurations) {
-		isComparable := c.MachineType == best.Run.Configuration.MachineType && truth.runs[c].Outcome == model.OK
-		if isComparable && !tried[c] {
-			forecast, err := m.forecastOf(ctx, &karasuv1.PredictionTarget{Job: job}, truth.runs[c])
-			s.Forecast = &forecast
-			return err
-		}
-	}
-	return nil
+	return s, err
 }

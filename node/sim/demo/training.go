@@ -134,11 +134,6 @@ func training(ctx context.Context, dir string, teachers []*member) (_ *Training,
 	if err := m.join(ctx, teachers); err != nil {
 		return nil, err
 	}
-	return m.compareTraining(ctx, teachers)
-}
-
-// compareTraining is [training] for a newcomer that has already joined.
-func (m *member) compareTraining(ctx context.Context, teachers []*member) (*Training, error) {
 	known, err := m.app.PeerModels().Knowledge(ctx, trainingJob(Newcomer))
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ type DemoCmd struct {
 
 // Help implements kong's interface for examples.
 func (DemoCmd) Help() string {
-	return "Starts organisations as real nodes on loopback in this process, lets them gossip, and follows a new job from a peer's summary to a recommended cluster. --details and --json measure all jobs and methods, which takes longer.\n\nExamples:\n\n  karasu demo\n  karasu demo --ui\n  karasu demo --runs scout.csv --json\n  karasu demo --runs history.csv --map node_count=nodes --infrastructure aws-ec2 --framework spark"
+	return "Starts a real daemon for each organisation, on loopback in this process, and lets them gossip. It then searches for a new job's size alone and with peers. --details and --json measure all jobs and methods, which takes longer.\n\nExamples:\n\n  karasu demo\n  karasu demo --ui\n  karasu demo --runs scout.csv --json\n  karasu demo --runs history.csv --map node_count=nodes --infrastructure aws-ec2 --framework spark"
 }
 
 // Run plays the demo and prints what came of it.

@@ -2,7 +2,10 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/cmd/karasu/internal/cmdutil"
 	"github.com/karasu-project/karasu/model"
@@ -11,9 +14,9 @@ import (
 	"github.com/karasu-project/karasu/optimizer/search/simulator"
 )
 
-// tour follows one job, and gives each other method a line.
+// tour follows one job from a peer's private runs to the end of its search.
 func tour(a *cmdutil.App, options demo.Options) error {
-	story, err := demo.Tour(a.Ctx, options)
+	s, err := demo.Tour(a.Ctx, options)
 	if err != nil {
 		return err
 	}
@@ -21,77 +24,69 @@ func tour(a *cmdutil.App, options demo.Options) error {
 		if options.Simulated {
 			fmt.Fprintf(w, "%s\n\n", simulator.Notice)
 		}
-		printStory(w, story)
-		printGain(w, story)
-		printOtherMethods(w, story)
-		fmt.Fprintln(w, "\n--details shows every job, and --ui the nodes in a browser.")
-		fmt.Fprintln(w, "Your turn: karasu search run --job x --efficiency 70% -- ./job {ranks}")
+		fmt.Fprintf(w, "1. Real daemons for %s have started on this machine.\n", report.Listed(s.Daemons))
+		fmt.Fprintln(w, "   Yours dials one of them, and gets the records of all by gossip.")
+		printSource(w, s)
+		printFirstAnswer(w, s)
+		printBothSearches(w, s)
+		fmt.Fprintf(w, "\nThat was the first of %s. With a penalty for late runs, a first size\ncosts %s too much on average alone, and %s with peers.\n",
+			report.Counted(s.Jobs, "new job"), report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
+		fmt.Fprintf(w, "Peers do not always help: %d started better, and %d worse.\n", s.Better, s.Worse)
+		fmt.Fprintln(w, "\n--ui shows the daemons in a browser, and --details every job and method.")
 	})
 }
 
-func printStory(w *bytes.Buffer, s *demo.Story) {
-	program := s.Workload.Algorithm
-	if s.Peer == "" {
-		fmt.Fprintf(w, "1. Other organisations have run jobs, but none of %s.\n", program)
-	} else {
-		fmt.Fprintf(w, "1. The organisation %s has run %s %s, on its own data.\n", s.Peer, program, report.Counted(s.PeerRuns, "time"))
-	}
-	fmt.Fprintln(w, "   The runs stay private. A summary of how the sizes compare reaches you by gossip.")
-
-	fmt.Fprintf(w, "2. You have a new %s job, which must finish within %s.\n", program, report.Seconds(s.TargetSeconds))
-	printTrial(w, "Alone, you start on", s.Alone)
-	printTrial(w, "With peers, on", s.WithPeers)
-
-	fmt.Fprintf(w, "3. Your search makes %s among %s.\n", report.Counted(s.Trials, "trial"), report.Counted(s.Candidates, "size"))
-	if s.Best == nil {
-		fmt.Fprintln(w, "     It finds none that is in time.")
-	} else {
-		printTrial(w, "It recommends", *s.Best)
-	}
-	fmt.Fprintf(w, "   The cheapest of all sizes that are in time costs %s per run.\n", report.Dollars(s.OptimumUSD))
-}
-
-func printGain(w *bytes.Buffer, s *demo.Story) {
-	fmt.Fprintf(w, "\nCounting a penalty for late runs, a first size costs %s too much alone, and %s with peers.\n", report.Percent(s.ExcessAlone), report.Percent(s.ExcessWithPeers))
-	fmt.Fprintf(w, "Peers do not always help: of %s, %d started better and %d worse.\n\n", report.Counted(s.Jobs, "new job"), s.Better, s.Worse)
-}
-
-func printTrial(w *bytes.Buffer, label string, t demo.Trial) {
-	fmt.Fprintf(w, "     %-20s %-15s %8s %7s", label, report.Clean(t.Run.Configuration.String()), report.Seconds(t.Run.RuntimeSeconds), report.Dollars(t.USD))
-	switch {
-	case t.Run.Outcome != model.OK:
-		fmt.Fprint(w, "  does not complete")
-	case !t.InTime:
-		fmt.Fprint(w, "  late")
-	}
-	fmt.Fprintln(w)
-}
-
-func printOtherMethods(w *bytes.Buffer, s *demo.Story) {
-	if f := s.Forecast; f != nil {
-		fmt.Fprintf(w, "karasu predict     expects %s on the untried %s; the job takes %s.\n",
-			report.Seconds(f.PredictedSeconds), report.Clean(f.Configuration), report.Seconds(f.ActualSeconds))
-	}
-	if c := s.Checkpoint; c != nil && c.Worthwhile {
-		fmt.Fprintf(w, "karasu checkpoint  cuts what a failure costs a Spark job from %s to %s.\n", report.Seconds(c.LostWithoutSeconds), report.Seconds(c.LostSeconds))
-	}
-	if s.Training == nil {
+// printSource sets a peer's slowest, middle and fastest private runs beside what was gossiped of them.
+func printSource(w *bytes.Buffer, s *demo.Story) {
+	topic := report.TopicTitle(s.Workload.Topic().String())
+	if s.Source == nil {
+		fmt.Fprintf(w, "\n2. None of them has published on the topic %s. Their runs stay private.\n", topic)
 		return
 	}
-	var durations, hours []string
-	for _, mode := range modes {
-		for _, played := range s.Training.Played {
-			if played.Mode == mode.key {
-				durations, hours = append(durations, report.Seconds(played.Seconds)), append(hours, fmt.Sprintf("%.0f worker hours", played.WorkerHours))
-			}
+	runs := s.Source.Runs
+	fmt.Fprintf(w, "\n2. %s has run its job %s %s.\n", s.Source.Organisation, report.Clean(runs[0].Workload.Job), report.Counted(len(runs), "time"))
+	fmt.Fprintf(w, "   The name and the runs stay private. It gossips only a summary and model weights,\n   on the topic %s:\n\n", topic)
+	t := report.NewTable("SIZE", ">PRIVATE RUNTIME", ">GOSSIPED, RELATIVE TO THE MEAN").KeepAll()
+	rows := slices.DeleteFunc(slices.Clone(s.Source.Summary.Points), func(p model.Point) bool { return p.Outcome() != model.OK })
+	slices.SortStableFunc(rows, func(a, b model.Point) int { return cmp.Compare(b.LogRuntime, a.LogRuntime) })
+	if last := len(rows) - 1; last > 2 {
+		rows = []model.Point{rows[0], rows[last/2], rows[last]}
+	}
+	for _, p := range rows {
+		private := report.Unknown
+		if k := slices.IndexFunc(runs, func(r model.Run) bool { return r.Configuration == p.Configuration }); k >= 0 {
+			private = report.Seconds(runs[k].RuntimeSeconds)
 		}
+		t.Add(p.Configuration.String(), private, fmt.Sprintf("%.2f", math.Exp(p.LogRuntime)))
 	}
-	if len(durations) < len(modes) {
-		return
+	t.Print(w, "None of its runs has completed.")
+}
+
+func printFirstAnswer(w *bytes.Buffer, s *demo.Story) {
+	fmt.Fprintf(w, "\n3. Your new %s job has other data, and must finish within %s.\n", report.Clean(s.Workload.Algorithm), report.Seconds(s.TargetSeconds))
+	fmt.Fprintln(w, "   Your daemon weights the summaries against a prior: see karasu recommend --explain.")
+	report.EnsembleOfAnswer(s.FirstAnswer).Print(w)
+}
+
+func printBothSearches(w *bytes.Buffer, s *demo.Story) {
+	fmt.Fprintf(w, "\n4. It then searches %s. The cheapest that is in time costs %s per run.\n\n", report.Counted(s.Candidates, "size"), report.Dollars(s.OptimumUSD))
+	t := report.NewTable("SEARCH", "FIRST SIZE", ">TRIALS", ">TIME", ">COST", "RESULT", ">PER RUN").KeepAll()
+	t.Add(searchCells("alone", s.Alone)...)
+	t.Add(searchCells("with peers", s.WithPeers)...)
+	t.Print(w, "")
+}
+
+func searchCells(name string, s demo.Searched) []string {
+	first, result, perRun := report.Unknown, "none in time", report.Unknown
+	seconds, usd := 0.0, 0.0
+	for i, trial := range s.Trials {
+		if i == 0 {
+			first = trial.Run.Configuration.String()
+		}
+		seconds, usd = seconds+trial.Run.RuntimeSeconds, usd+trial.USD
 	}
-	figures := durations
-	if takesAsLong := durations[0] == durations[1]; takesAsLong {
-		figures = hours
+	if s.Best != nil {
+		result, perRun = s.Best.Run.Configuration.String(), report.Dollars(s.Best.USD)
 	}
-	fmt.Fprintf(w, "karasu elastic     trains a model in %s %s, and in %s %s.\n", figures[0], modes[0].name, figures[1], modes[1].name)
+	return []string{name, first, fmt.Sprint(len(s.Trials)), report.Seconds(seconds), report.Dollars(usd), result, perRun}
 }
