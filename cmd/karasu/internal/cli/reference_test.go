@@ -102,11 +102,15 @@ func TestReference(t *testing.T) {
 		page.WriteString(flagEntry(f))
 	}
 	page.WriteString(conventions())
+	var benchmarks strings.Builder
 	for _, command := range root.Leaves(true) {
-		if name := commandName(command); !strings.HasPrefix(name, "bench ") && name != "elastic simulate" { // these serve the benchmarks
+		if name := commandName(command); strings.HasPrefix(name, "bench ") || name == "elastic simulate" {
+			fmt.Fprintf(&benchmarks, "| `karasu %s` | %s |\n", name, command.Help)
+		} else {
 			page.WriteString(commandSection(command, describedBy))
 		}
 	}
+	page.WriteString("\n## Benchmarks\n\nThese commands need no home. Their `--help` lists their flags.\n\n| Command | Purpose |\n|---|---|\n" + benchmarks.String())
 	const file = repository + "/docs/reference/cli.md"
 	if os.Getenv("KARASU_UPDATE") != "" {
 		write(t, file, page.String())
