@@ -175,7 +175,7 @@ func TestPeersOnOtherClustersOverruleASpecification(t *testing.T) {
 	lab := gpuLab{name: "lab", usdPerHour: map[string]float64{"v100": 1, "l40s": 1}}
 	measured := map[string]float64{"v100": 1000, "l40s": 1800}
 	seconds, support := lab.open(t, peersWith(t, true, measured)).firstRuntimes(t, lab)
-	if ratio := seconds["l40s"] / seconds["v100"]; ratio < 1.5 || ratio > 2 || !strings.Contains(support, "They agree.") {
+	if ratio := seconds["l40s"] / seconds["v100"]; ratio < 1.5 || ratio > 2 || !strings.Contains(support, "They agree with each other.") {
 		t.Errorf("an L40S takes %.2f times as long as a V100. %s", ratio, support)
 	}
 	seconds, support = lab.open(t, peersWith(t, false, measured)).firstRuntimes(t, lab)

@@ -49,12 +49,13 @@ func hindcastErrors(t *testing.T, seed uint64, otherJobs int, factor float64) (w
 // forecast has learnt from them.
 func TestAHindcastKnowsOnlyTheFirstSizeAndOtherJobs(t *testing.T) {
 	const fast, faster = 0.6, 0.5
+	const drift = 0.002 // the measured runtimes are adjusted for what the whole job shows of it
 	for seed := range uint64(3) {
 		withPeers, withoutPeers := hindcastErrors(t, seed, 4, fast)
 		if withPeers != withoutPeers {
 			t.Errorf("seed %d: without any peer, the errors are %g and %g", seed, withPeers, withoutPeers)
 		}
-		if larger, _ := hindcastErrors(t, seed, 4, faster); math.Abs(larger-withPeers-math.Log(fast/faster)) > 1e-9 {
+		if larger, _ := hindcastErrors(t, seed, 4, faster); math.Abs(larger-withPeers-math.Log(fast/faster)) > drift {
 			t.Errorf("seed %d: the error grows from %g to %g, so the forecasts have changed", seed, withPeers, larger)
 		}
 		if _, alone := hindcastErrors(t, seed, 0, fast); alone == withoutPeers {

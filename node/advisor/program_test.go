@@ -60,7 +60,7 @@ func TestVerdictsMatchWhatARecommendationSays(t *testing.T) {
 		want := fmt.Sprintf("%d of %d organisations agree", organisations-counts[karasuv1.Verdict_VERDICT_DISAGREES], organisations)
 		switch organisations {
 		case counts[karasuv1.Verdict_VERDICT_AGREES]:
-			want = "They agree."
+			want = "They agree with each other."
 		case counts[karasuv1.Verdict_VERDICT_DISPUTED]:
 			want = "They disagree"
 		}

@@ -171,7 +171,7 @@ func TestBrowserWithThreeContributors(t *testing.T) {
 		b.open(d.LoginURL())
 		b.follow("Programs", "mpi/gromacs", "Ignore "+markupOrg)
 		b.see("#ignored", markupOrg)
-		b.see("#curves", "They agree.")
+		b.see("#curves", "They agree with each other.")
 		b.await("!$('#contributors').innerText.includes(%q)", markupOrg)
 		b.photograph("3-ignored")
 		b.follow("Programs", "Undo ignoring "+markupOrg, "mpi/gromacs")

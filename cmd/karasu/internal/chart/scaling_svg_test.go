@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
@@ -54,7 +55,7 @@ func TestAStudysPictureEndsAtItsLargestMeasuredOrAdvisedSize(t *testing.T) {
 	s.Points = append(s.Points, &karasuv1.ScalingSize{Nodes: 4}, &karasuv1.ScalingSize{Nodes: 8})
 	for advised, want := range map[uint32]int{1: 2, 2: 2, 4: 3, 8: 4} {
 		s.ChosenNodes = advised
-		if got := len(withoutFarForecasts(s).GetPoints()); got != want {
+		if got := len(report.WithoutFarForecasts(s).GetPoints()); got != want {
 			t.Errorf("with %d nodes advised, it has %d sizes, want %d", advised, got, want)
 		}
 	}

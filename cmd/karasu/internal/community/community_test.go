@@ -48,8 +48,9 @@ func FuzzOverview(f *testing.F) {
 		if err != nil {
 			return
 		}
+		const shownTopics = 10
 		var w bytes.Buffer
-		(&Community{Overview: overview}).Print(&w, []string{"/karasu/1/aws-ec2/spark/kmeans"})
+		(&Community{Overview: overview}).Print(&w, []string{"/karasu/1/aws-ec2/spark/kmeans"}, shownTopics)
 		text := w.String()
 		control := strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.IsControl(r) })
 		if control || strings.Count(text, "\n") > shownTopics+5 {
