@@ -35,6 +35,20 @@ func PrintPublishedJobs(w *bytes.Buffer, m *karasuv1.PreviewShareResponse) {
 	t.Print(w, "No job has a record yet.")
 }
 
+// PrintWithheldJobs counts the jobs of a preview that have no record, if there are any.
+func PrintWithheldJobs(w *bytes.Buffer, m *karasuv1.PreviewShareResponse) {
+	withheld := map[string]bool{}
+	for _, x := range m.GetWithheld() {
+		withheld[x.GetJob()] = true
+	}
+	for _, job := range m.GetPrivateJobNames() {
+		delete(withheld, job)
+	}
+	if len(withheld) > 0 {
+		fmt.Fprintf(w, "%s private for now; karasu share preview says why.\n", Plural(len(withheld), "job stays", "jobs stay"))
+	}
+}
+
 // publishedSizes are the sizes in a job's summaries and in its models, each by the description of their machine.
 type publishedSizes struct{ summarised, modelled map[string][]int }
 

@@ -36,9 +36,9 @@ func (p *Policy) methods() []method {
 	if p.Absolute {
 		runtimes = "runtimes in seconds"
 	}
-	figures := "labels, cluster sizes, rough input sizes, failures, utilisation and "
+	figures := "labels, cluster sizes, machines, rough input sizes, numbers of runs, failures, utilisation and "
 	if hasOnlyWeights := p.Mode == Models && !p.inSomeTopic(Mode.summaries); hasOnlyWeights {
-		figures = "labels, cluster sizes, rough input sizes and "
+		figures = "labels, cluster sizes, machines, rough input sizes and "
 	}
 	return []method{
 		{"Karasu", "search", figures + runtimes, nil},

@@ -218,6 +218,6 @@ func testBadgesOfPrivateRuns(t *testing.T, b *browser) {
 	d := newDaemon(t, "acme")
 	d.publish(t, scalingJob("orders"), edited(daily("orders", 20, 2, 60000), func(r *model.Run) { r.Trial, r.Outcome = true, model.Timeout }))
 	d.visit(b, "shared-job?name=orders")
-	b.see("#private", "trial")
+	b.see("#private", "timeout")
 	b.inspect("late-trials")
 }

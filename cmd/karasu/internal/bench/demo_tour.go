@@ -64,7 +64,7 @@ func printSource(w *bytes.Buffer, s *demo.Story) {
 
 func printFirstAnswer(w *bytes.Buffer, s *demo.Story) {
 	fmt.Fprintf(w, "\n3. Your new %s job has other data, and must finish within %s.\n", report.Clean(s.Workload.Algorithm), report.Seconds(s.TargetSeconds))
-	fmt.Fprintln(w, "   Your daemon weights the summaries against a prior: see karasu recommend --explain.")
+	fmt.Fprintln(w, "   Your daemon trusts summaries of the same program most, and a generic prior otherwise.")
 	report.EnsembleOfAnswer(s.FirstAnswer).Print(w)
 }
 

@@ -45,10 +45,14 @@ func (c JoinCmd) printPublication(a *cmdutil.App, w *bytes.Buffer, own *karasuv1
 		initial := c.trial().Apply(config.PolicyOfNewHome())
 		policy, methods = initial.Message(), initial.Methods()
 	case c.DryRun:
+		for _, r := range own.GetRecords() {
+			r.Replaces = "" // the new peers have no earlier revision, and joining sends this one at once
+		}
 		sharecmd.PrintRecords(a, w, own)
 		fmt.Fprintln(w)
 	default:
 		report.PrintPublishedJobs(w, own)
+		report.PrintWithheldJobs(w, own)
 	}
 	if mode := share.Mode(policy.GetMode()); mode != share.Off {
 		fmt.Fprintf(w, "Later runs are published as %s. Raw runs and job names stay private.\n", strings.Replace(string(mode), "both", "summaries and models", 1))
@@ -63,9 +67,9 @@ func (c JoinCmd) printPublication(a *cmdutil.App, w *bytes.Buffer, own *karasuv1
 	case c.DryRun:
 		fmt.Fprintln(w, sharecmd.PreviewAdvice)
 	case c.AllMethods:
-		fmt.Fprintln(w, "To see every record: karasu share preview --all-methods")
+		fmt.Fprintln(w, "To see every record, with its present expiry: karasu share preview --all-methods")
 	default:
-		fmt.Fprintln(w, "To see every record, and what is withheld: karasu share preview")
+		fmt.Fprintln(w, "To see every record, with its present expiry: karasu share preview")
 	}
 }
 
