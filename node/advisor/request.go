@@ -3,6 +3,7 @@ package advisor
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -126,7 +127,15 @@ func (a *Advisor) normalizeFor(ctx context.Context, j jobs.Job, s *karasuv1.Sear
 		return r, err
 	}
 	described := proto.CloneOf(s.GetWorkload())
-	if isNewSearch := needJob && len(j.Runs) == 0; isNewSearch && described.GetInfrastructure() != "" {
+	isNewSearch := needJob && len(j.Runs) == 0
+	if isNewSearch && described.GetInfrastructure() == "" && needsNoMachines(s) {
+		described.Infrastructure = model.Unlabelled
+		if len(s.GetMachineTypes()) == 0 {
+			s = proto.CloneOf(s)
+			s.MachineTypes, s.MachineTypesAssumed = []string{model.NodeUnit}, true
+		}
+	}
+	if isNewSearch && described.GetInfrastructure() != "" {
 		// Prices need only the infrastructure. Without the other labels, the search stays private.
 		described.Framework, described.Algorithm = cmp.Or(described.GetFramework(), model.Unlabelled), cmp.Or(described.GetAlgorithm(), model.Unlabelled)
 	}
@@ -164,6 +173,15 @@ func (a *Advisor) normalizeFor(ctx context.Context, j jobs.Job, s *karasuv1.Sear
 		return r, badInput("efficiency", "compares sizes of one machine type; name it with --machine-types")
 	}
 	return r.withKnownObjective(all), nil
+}
+
+// needsNoMachines reports whether a search counts a bare unit, or has a goal that runtimes alone can answer. The daemon
+// may be on any host, so it assumes nothing about where the trials run.
+func needsNoMachines(s *karasuv1.SearchSettings) bool {
+	types := s.GetMachineTypes()
+	namesMachines := len(s.GetConfigurations()) > 0 || slices.ContainsFunc(types, func(name string) bool { return !catalog.IsUnit(name) })
+	hasFreeGoal := s.GetMinEfficiency() > 0 || s.GetTargetSeconds() > 0 || s.GetObjective() == string(search.Runtime)
+	return !namesMachines && s.GetBudgetUsd() == 0 && (len(types) > 0 || hasFreeGoal)
 }
 
 // newRequest parses complete settings for a workload with some stored runs.

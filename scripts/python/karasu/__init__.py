@@ -8,6 +8,8 @@ from ._client import Client
 from ._errors import KarasuError
 from ._fixed import launch_size, split_batch
 from ._messages import Configuration, Forecast, Prediction, Recommendation
+from ._search import Search, Trial
+from ._search_result import SearchResult
 from ._step_times import StepTimer
 from ._training import TrainingReporter
 from ._tuning import Run
@@ -20,8 +22,11 @@ __all__ = [
     "Prediction",
     "Recommendation",
     "Run",
+    "Search",
+    "SearchResult",
     "StepTimer",
     "TrainingReporter",
+    "Trial",
     "launch_size",
     "split_batch",
 ]

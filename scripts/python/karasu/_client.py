@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import timedelta
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 from . import _home
+from ._daemon import Starter
 from ._messages import Configuration, Forecast, Message, Recommendation
+from ._search import Errors, Search
+from ._search_result import SearchResult
 from ._state import State
 from ._step_times import StepTimer
 from ._training import TrainingReporter
@@ -22,6 +25,7 @@ class Client:
     """A client for one daemon, safe for concurrent use. Creating it sends no request.
 
     What the arguments and variables leave open comes from `karasu login`, if that was run.
+    Searches, queries and run start the daemon of a personal home. Training reporters do not.
 
     Args:
         url: The TCP API (KARASU_API). The default is the home's unix socket.
@@ -62,7 +66,9 @@ class Client:
             url or _home.socket_file(home),
             token or Path(token_file or _home.token_file(home)),
             str(ca_file) or None,
+            _home.on_demand_socket_file(home),
         )
+        self._starter = Starter(self._transport, home)
         state = State(Path(state_dir or _home.state_dir()), str(self._transport.address))
         self._tuner = Tuner(self._transport, state, job_timeout)
         self._timeout = timeout
@@ -70,6 +76,7 @@ class Client:
 
     def call(self, method: str, request: Message | None = None) -> Message:
         """Call any unary method, such as "TuneService/ListTunings". Raises KarasuError."""
+        self._starter.ensure()
         return self._transport.call(method, request or {}, self._timeout)
 
     def recommend(
@@ -94,16 +101,56 @@ class Client:
         What is not given comes from the job's goal. The default objective is cost.
         """
         labels = _labels(infrastructure, framework, algorithm)
-        settings = {
-            "workload": {"job": job, "inputBytes": input_bytes, **labels},
-            "targetSeconds": _seconds(target),
-            "objective": objective or "",
-            "machineTypes": list(machine_types),
-            "scaleOuts": list(nodes),
-            "minEfficiency": efficiency,
-        }
+        settings = _settings(job, labels, input_bytes, machine_types, nodes)
+        settings |= _goal(target, objective, efficiency)
         response = self.call("KarasuService/Recommend", {"settings": settings})
         return Recommendation.from_json(response)
+
+    def search(
+        self, job: str, function: Callable[[Configuration], object], **options: Any
+    ) -> SearchResult:
+        """Time a function on the sizes that the daemon suggests, and return the best one.
+
+        The options are those of trials. What the function returns is ignored.
+        """
+        search = self.trials(job, **options)
+        for trial in search:
+            with trial:
+                function(trial.configuration)
+        return search.result()
+
+    def trials(
+        self,
+        job: str,
+        *,
+        efficiency: float = 0,
+        target: timedelta | float = 0,
+        objective: Literal["cost", "runtime", "energy", "carbon", "core-hours"] | None = None,
+        nodes: Sequence[int] = (),
+        machine_types: Sequence[str] = (),
+        input_bytes: float = 0,
+        infrastructure: str = "",
+        framework: str = "",
+        algorithm: str = "",
+        max_runs: int = 10,
+        catch: Errors = (),
+        restart: bool = False,
+    ) -> Search:
+        """Start or resume a job's search, for a caller that runs its trials. Raises KarasuError.
+
+        The goal and the candidates are as for recommend. A new job without an infrastructure
+        stays private, and its sizes count threads or processes, up to this machine's CPUs.
+        max_runs includes the trials before a resume. restart measures a changed job again.
+
+        A lack of memory, an error of subprocess and the types in catch count as failures of
+        their size. Any other exception stores nothing, and propagates.
+        """
+        labels = _labels(infrastructure, framework, algorithm)
+        settings = _settings(job, labels, input_bytes, machine_types, nodes)
+        settings |= _goal(target, objective, efficiency)
+        search = Search(self.call, settings, max_runs, catch)
+        search.open(restart=restart)
+        return search
 
     def predict(
         self,
@@ -169,10 +216,11 @@ class Client:
             "noTrial": not allow_trial,
             **_labels(infrastructure, framework, algorithm),
         }
-        return self._tuner.run(baseline, request)
+        return self._tuner.run(baseline, request, self._starter.try_to_ensure)
 
     def flush(self) -> int:
         """Send queued reports now; return how many were accepted. Raises KarasuError or OSError."""
+        self._starter.ensure()
         return self._tuner.flush(self._timeout)
 
     def training(
@@ -239,6 +287,25 @@ class Client:
         }
         seconds = _seconds(interval)
         return TrainingReporter(self._transport, description, seconds, self._job_timeout, timer)
+
+
+def _settings(
+    job: str,
+    labels: Message,
+    input_bytes: float,
+    machine_types: Sequence[str],
+    nodes: Sequence[int],
+) -> Message:
+    return {
+        "workload": {"job": job, "inputBytes": input_bytes, **labels},
+        "machineTypes": list(machine_types),
+        "scaleOuts": list(nodes),
+    }
+
+
+def _goal(target: timedelta | float, objective: str | None, efficiency: float) -> Message:
+    seconds = _seconds(target)
+    return {"targetSeconds": seconds, "objective": objective or "", "minEfficiency": efficiency}
 
 
 def _labels(infrastructure: str, framework: str, algorithm: str) -> Message:

@@ -18,6 +18,11 @@ def socket_file(home: str) -> Path:
     return _xdg(variable, "~/.local/share") / "karasu.sock"
 
 
+def on_demand_socket_file(home: str) -> Path:
+    """Return the socket of a daemon that a command has started, which is in the data folder."""
+    return Path(home or _xdg("XDG_DATA_HOME", "~/.local/share"), "karasu.sock").absolute()
+
+
 def token_file(home: str) -> Path:
     """Return the file with the home's API token."""
     return Path(home or _xdg("XDG_CONFIG_HOME", "~/.config"), "api.token")

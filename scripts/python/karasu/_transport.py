@@ -26,6 +26,8 @@ MAX_RESPONSE_BYTES = 256 << 20
 API_LEVEL = 3
 _STATUS = "KarasuService/Status"
 
+_NO_LISTENER = (FileNotFoundError, ConnectionRefusedError)
+
 # For responses without a Connect error body, such as a proxy's.
 _STATUS_CODES = {
     401: "unauthenticated",
@@ -41,14 +43,21 @@ def encode(message: Message) -> bytes:
 
 
 class _UnixConnection(HTTPConnection):
-    def __init__(self, path: Path, timeout: float) -> None:
+    def __init__(self, path: Path, other_path: Path | None, timeout: float) -> None:
         super().__init__("karasu", timeout=timeout)
-        self._path = path
+        self._path, self._other_path = path, other_path
 
     def connect(self) -> None:
+        try:
+            self._connect(self._path)
+        except _NO_LISTENER:
+            self.sock.close()
+            self._connect(self._other_path or self._path)
+
+    def _connect(self, path: Path) -> None:
         self.sock = socket.socket(socket.AF_UNIX)
         self.sock.settimeout(self.timeout)
-        self.sock.connect(str(self._path))
+        self.sock.connect(str(path))
 
 
 @dataclass
@@ -62,6 +71,7 @@ class Transport:
     address: Path | str
     token: Path | str = field(repr=False)
     ca_file: str | None
+    other_socket: Path | None = None
     _level_accepted: bool = field(default=False, init=False, repr=False, compare=False)
 
     def call(self, method: str, request: Message, timeout: float) -> Message:
@@ -77,6 +87,17 @@ class Transport:
         if method != _STATUS and not self._level_accepted:
             self.check_level(timeout)
         return self._exchange(method, body, deadline - time.monotonic())
+
+    def lacks_listener(self) -> bool:
+        """Return whether the route is a socket on which no daemon listens."""
+        if not isinstance(self.address, Path):
+            return False
+        with closing(self._connection(1)) as connection:
+            try:
+                connection.connect()
+            except OSError as error:
+                return isinstance(error, _NO_LISTENER)
+        return False
 
     def check_level(self, timeout: float) -> None:
         """Raise KarasuError if the daemon is too old. Its code is that of an outage."""
@@ -129,7 +150,7 @@ class Transport:
 
     def _connection(self, timeout: float) -> HTTPConnection:
         if isinstance(self.address, Path):
-            return _UnixConnection(self.address, timeout)
+            return _UnixConnection(self.address, self.other_socket, timeout)
         url = urlsplit(self.address)
         if url.scheme not in ("http", "https") or not url.hostname:
             message = f"the API URL must look like https://HOST:7747, not {self.address!r}"

@@ -19,12 +19,17 @@ def test_first_example_of_the_guide(monkeypatch: pytest.MonkeyPatch) -> None:
     assert f"```\n{printed}```" in guide, printed
 
 
-def test_search_of_the_guide(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_searches_of_the_guide(monkeypatch: pytest.MonkeyPatch) -> None:
     guide = (ROOT / "docs/guides/python.md").read_text()
-    search = re.findall(r"```python\n(.*?)```", guide, re.DOTALL)[1]
-    setup = "from karasu import Client\nclient = Client()\nlaunch = lambda nodes: 7200 / nodes\n"
+    study, search = re.findall(r"```python\n(.*?)```", guide, re.DOTALL)[1:3]
+    setup = (
+        "import os, time\nfrom karasu import Client\nclient = Client()\n"
+        "os.sched_getaffinity = lambda _: range(2)\n"
+        "fit = lambda threads: time.sleep(2 / threads)\nlaunch = lambda nodes: 7200 / nodes\n"
+    )
     with running_daemon() as daemon:
         monkeypatch.setenv("KARASU_HOME", str(daemon.home))
         subprocess.run([BINARY, "import", "csv", ROOT / "scripts/examples/orders.csv"], check=True)
-        printed = subprocess.check_output([sys.executable, "-c", setup + search], text=True)
-    assert printed == "{'machineType': 'm5.xlarge', 'scaleOut': 6}\n"
+        printed = subprocess.check_output([sys.executable, "-c", setup + study + search], text=True)
+    reason = "It is the largest size with an efficiency of at least 70%."
+    assert printed == f"2xrank {reason}\n6xm5.xlarge\n"

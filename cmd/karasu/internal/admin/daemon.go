@@ -20,6 +20,7 @@ import (
 	"github.com/karasu-project/karasu/node/config"
 	"github.com/karasu-project/karasu/node/config/lease"
 	"github.com/karasu-project/karasu/node/web"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
 )
 
@@ -30,7 +31,9 @@ const stopTimeout = 20 * time.Second
 type DaemonCmd struct {
 	LogLevel  *slog.Level       `help:"Log at this level: DEBUG, INFO, WARN or ERROR. Default: log.level in config.toml." placeholder:"LEVEL"`
 	LogFormat *config.LogFormat `help:"Log as text or json. Default: log.format in config.toml." placeholder:"FORMAT"`
-	Stop      bool              `help:"Stop the daemon that a command has started for a personal home, and start none."`
+	Stop      bool              `help:"Stop the daemon that a command has started for a personal home, and start none." xor:"action"`
+	Start     bool              `help:"Start a personal home's daemon in the background, unless it runs here or on another host." xor:"action"`
+	Yields    bool              `help:"Leave the home to a daemon that is running." hidden:""`
 	OnDemand  bool              `help:"Run for the command that started this daemon, and exit when idle." hidden:""`
 }
 
@@ -59,6 +62,9 @@ func (c DaemonCmd) Run(a *cmdutil.App) error {
 	home := ondemand.Home{Home: h}
 	if c.Stop {
 		return stopOnDemand(a, home)
+	}
+	if c.Start {
+		return startOnDemand(a, home)
 	}
 	go limitMemory(a.Ctx, memlimit.FromCgroup, func() bool {
 		_, isStarting := home.Starting()
@@ -92,6 +98,16 @@ func stopOnHangup(a *cmdutil.App) (release func()) {
 	}
 	a.Ctx, release = signal.NotifyContext(a.Ctx, syscall.SIGHUP)
 	return release
+}
+
+// startOnDemand serves the Python client, which may run on any host that shares the home.
+func startOnDemand(a *cmdutil.App, home ondemand.Home) error {
+	if a.API != "" || !home.Enabled() {
+		return cmdutil.Usagef("only a personal home's daemon starts on demand; run karasu daemon, or create such a home with karasu init --personal")
+	}
+	a.YieldsHome = true
+	_, err := cmdutil.Call(a, cmdutil.Daemon.Status, &karasuv1.StatusRequest{})
+	return err
 }
 
 func stopOnDemand(a *cmdutil.App, home ondemand.Home) error {
@@ -144,7 +160,7 @@ func (c DaemonCmd) runNode(a *cmdutil.App, h config.Home, cfg *config.Config, li
 	releaseCommands, err := life.holdCommands(a.Ctx)
 	var app *node.App
 	if err == nil {
-		err = ondemand.Home{Home: h}.TakeOver(a.Ctx, func() (err error) {
+		err = ondemand.Home{Home: h, Yields: c.Yields}.TakeOver(a.Ctx, func() (err error) {
 			app, err = node.New(a.Ctx, h, *cfg, options)
 			return err
 		})

@@ -32,6 +32,8 @@ type App struct {
 	CreatesHome bool
 	// AwaitsStart makes the command wait for a daemon that is still starting.
 	AwaitsStart bool
+	// YieldsHome keeps a daemon that the command starts from taking over that of another host.
+	YieldsHome bool
 	// Level refuses a daemon that is too old. It is nil for a command that works with any daemon.
 	Level *client.LevelCheck
 

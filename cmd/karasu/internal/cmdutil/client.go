@@ -81,7 +81,7 @@ func (a *App) unixConn(timeout time.Duration) (*client.Conn, error) {
 	if reason := cmp.Or(h.CheckHistory(), h.CheckOwner(), a.checkNotSiteUser(h), a.checkHasHome(h)); reason != nil {
 		return runningOnly(h, reason, o), nil
 	}
-	if personal := (ondemand.Home{Home: h}); personal.Enabled() {
+	if personal := (ondemand.Home{Home: h, Yields: a.YieldsHome}); personal.Enabled() {
 		return a.onDemandConn(personal, o), nil
 	}
 	return client.Unix(h.Socket(), o), nil

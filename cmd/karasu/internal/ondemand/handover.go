@@ -68,7 +68,7 @@ func (h Home) TakeOver(ctx context.Context, open func() error) error {
 	began := time.Now()
 	lastSeen := began
 	for {
-		if h.dismiss() {
+		if h.Yields && exists(h.stoppingFile()) || !h.Yields && h.dismiss() {
 			lastSeen = time.Now()
 		}
 		err := open()
@@ -76,7 +76,7 @@ func (h Home) TakeOver(ctx context.Context, open func() error) error {
 			h.Leave() // for a predecessor that was killed
 			return nil
 		}
-		mayGiveWay := time.Since(lastSeen) < grace && time.Since(began) < patience
+		mayGiveWay := time.Since(lastSeen) < grace && time.Since(began) < patience && (!h.Yields || lastSeen != began)
 		if !errors.Is(err, private.ErrInUse) || !mayGiveWay {
 			return err
 		}

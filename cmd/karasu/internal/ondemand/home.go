@@ -37,7 +37,11 @@ const (
 var errLocked = errors.New("another command is starting the daemon")
 
 // Home is a home whose daemon may be started on demand. It need not exist.
-type Home struct{ config.Home }
+type Home struct {
+	config.Home
+	// Yields is true if a daemon that is starting must not dismiss a running one, which may serve another host.
+	Yields bool
+}
 
 func (h Home) dir() string           { return filepath.Join(h.DataDir, "on-demand") }
 func (h Home) runningFile() string   { return filepath.Join(h.dir(), "running") }

@@ -123,6 +123,9 @@ func (s *starter) start(lock *os.File) error {
 	if s.home.ConfigDir == s.home.DataDir {
 		cmd.Args = append(cmd.Args, "--home", s.home.ConfigDir)
 	}
+	if s.home.Yields {
+		cmd.Args = append(cmd.Args, "--yields")
+	}
 	cmd.Stdin, cmd.Stderr = lock, log
 	detach(cmd)
 	if err := cmd.Start(); err != nil {

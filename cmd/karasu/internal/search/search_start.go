@@ -21,7 +21,7 @@ type searchStartCmd struct {
 // Help implements kong's interface for examples.
 func (searchStartCmd) Help() string {
 	return `The search uses the job's stored runs and all that are imported later. A job without runs
-needs --infrastructure, and stays private without --framework and --algorithm.
+needs --infrastructure for prices, and stays private without all three labels.
 
 Examples:
 
