@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/karasu-project/karasu/model/lazyregexp"
 )
@@ -38,6 +39,11 @@ type Allocation struct {
 	// JobID is Slurm's, or "" if the dump has none. All attempts of a requeued job have the same.
 	JobID string
 	Steps StepEnding
+	// MemoryMiB is what each node was granted, and Tasks the most tasks that one step had. 0 is unknown.
+	MemoryMiB, Tasks int
+	// TaskName is the run's name in Slurm if a naming rule has given it another job, and otherwise "". Such names differ
+	// in a parameter, so their runs do different work.
+	TaskName string
 }
 
 // Values of [Allocation.Unit].
@@ -67,6 +73,15 @@ var (
 // maxAllocated bounds the CPUs and the GPUs of a run.
 const maxAllocated = MaxScaleOut * MaxAccelerators
 
+// MaxNodeMiB bounds the memory of one node.
+const MaxNodeMiB = 1 << 30
+
+// IsOfArray reports whether the run is a task of a job array, as 101_7 is.
+func (a Allocation) IsOfArray() bool { return strings.Contains(a.JobID, "_") }
+
+// IsOfSweep reports whether the run is one of several tasks with different parameters.
+func (a Allocation) IsOfSweep() bool { return a.TaskName != "" }
+
 // IsKnown reports whether the run's size is derived from its allocation.
 func (a Allocation) IsKnown() bool { return a.Nodes > 0 || a.CPUs > 0 || a.GPUs > 0 }
 
@@ -80,6 +95,8 @@ func (a Allocation) Validate() error {
 	switch {
 	case !a.IsKnown() && !hasOnlyID, min(a.Nodes, a.CPUs, a.GPUs) < 0, a.Nodes > MaxScaleOut, max(a.CPUs, a.GPUs) > maxAllocated:
 		return invalid("allocation", "needs up to %d nodes or up to %d CPUs or GPUs: %s", MaxScaleOut, maxAllocated, Clip(a.String()))
+	case min(a.MemoryMiB, a.Tasks) < 0, a.MemoryMiB > MaxNodeMiB, a.Tasks > maxAllocated:
+		return invalid("allocation", "needs up to %d MiB on a node, and up to %d tasks: %s", MaxNodeMiB, maxAllocated, Clip(a.String()))
 	case a.Unit != "" && !unitName.MatchString(a.Unit):
 		return invalid("allocation", "has an unknown unit: %q", Clip(a.Unit))
 	case a.Part != "" && (a.Part == NodeUnit || !unitName.MatchString(a.Part)):
@@ -89,13 +106,13 @@ func (a Allocation) Validate() error {
 	case a.RunID != "" && (err != nil || len(id) != idBytes || hex.EncodeToString(id) != a.RunID):
 		return invalid("allocation", "has an invalid ID: %q", Clip(a.RunID))
 	}
-	return cmp.Or(validateName("job ID", a.JobID), validateName("GPU type", a.GPUType))
+	return cmp.Or(validateName("job ID", a.JobID), validateName("GPU type", a.GPUType), validateName("task name", a.TaskName))
 }
 
 // String returns the form that an export has, such as cpus=64&gpus=2&job_id=101&nodes=1. It omits what only the daemon stores.
 func (a Allocation) String() string {
 	values := url.Values{}
-	for name, count := range map[string]int{"nodes": a.Nodes, "cpus": a.CPUs} {
+	for name, count := range map[string]int{"nodes": a.Nodes, "cpus": a.CPUs, "memory_mib": a.MemoryMiB, "tasks": a.Tasks} {
 		if count != 0 {
 			values.Set(name, strconv.Itoa(count))
 		}
@@ -112,7 +129,7 @@ func (a Allocation) String() string {
 	if a.Steps > 0 && a.Steps <= StepFailed {
 		values.Set("steps", stepEndingNames[a.Steps])
 	}
-	for name, text := range map[string]string{"gpu_type": a.GPUType, "unit": a.Unit, "part": a.Part} {
+	for name, text := range map[string]string{"gpu_type": a.GPUType, "unit": a.Unit, "part": a.Part, "task_name": a.TaskName} {
 		if text != "" {
 			values.Set(name, text)
 		}
@@ -125,10 +142,10 @@ func ParseAllocation(s string) (Allocation, error) {
 	values, err := url.ParseQuery(s)
 	a := Allocation{
 		ListsGPUs: values.Has("gpus"), GPUType: values.Get("gpu_type"), Unit: values.Get("unit"),
-		Part: values.Get("part"), MayBeCores: values.Has("may_be_cores"),
+		Part: values.Get("part"), MayBeCores: values.Has("may_be_cores"), TaskName: values.Get("task_name"),
 		FromDump: values.Has("job_id"), JobID: values.Get("job_id"), Steps: StepEnding(slices.Index(stepEndingNames, values.Get("steps"))),
 	}
-	for name, count := range map[string]*int{"nodes": &a.Nodes, "cpus": &a.CPUs, "gpus": &a.GPUs} {
+	for name, count := range map[string]*int{"nodes": &a.Nodes, "cpus": &a.CPUs, "gpus": &a.GPUs, "memory_mib": &a.MemoryMiB, "tasks": &a.Tasks} {
 		if values.Has(name) && err == nil {
 			*count, err = strconv.Atoi(values.Get(name))
 		}

@@ -134,6 +134,10 @@ func (found *answer) replacedBy(r rationale.Ruling, suggested *karasuv1.Configur
 	if !r.IsInDoubt() {
 		rest.alone, rest.ranking = found.alone, found.ranking.without(r.Unavailable).ledBy(found.optionOn(r.Size))
 		out.decision.Prediction = rest.ranking.options[0].message()
+		if r.HasIdleCores() { // the other forecasts assume that the job uses its cores
+			rest.alone, rest.review, rest.ranking.options, rest.ranking.front = nil, review{}, rest.ranking.options[:1], nil
+			out.decision.Suggested = nil
+		}
 		return out
 	}
 	out.isSetAside, rest.ranking.front = true, nil // the answer has no forecast, which would rest on the doubted runs

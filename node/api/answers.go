@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/node/advisor/searches"
 	"github.com/karasu-project/karasu/node/production/handover"
 	"github.com/karasu-project/karasu/node/production/tuning"
+	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/node/runs/rationale"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/wire"
@@ -53,13 +54,22 @@ func (s *Service) Recommend(ctx context.Context, req *connect.Request[karasuv1.R
 	if err != nil {
 		return nil, err
 	}
+	if standing.IsSweep {
+		answer := rationale.Ruling{Reason: karasuv1.AnswerReason_ANSWER_REASON_SWEEP}.Answer(nil)
+		return reply(&karasuv1.RecommendResponse{Answer: answer, Request: standing.Request}, nil)
+	}
 	r, err := s.Advisor.RecommendFor(ctx, standing, asked, req.Msg.GetCurrent())
 	if err != nil {
 		return nil, err
 	}
 	r.Doubts, r.FirstExchangeUnfinished = standing.Doubts, !asked.GetSolo() && s.FirstExchangeUnfinished()
-	if standing.Request != nil {
-		r.Notes = append(r.Notes, advice.AsClause(standing.Request.GetText()))
+	// A question about listed sizes is answered by their forecasts, which advice on fewer cores would contradict.
+	contradictsRanking := standing.IdleOn != nil && report.IsAsRanked(r.GetAnswer())
+	if !contradictsRanking {
+		r.Request = standing.Request
+	}
+	if r.GetRequest() != nil && !report.AdvisesOnlyRequest(r.GetAnswer()) {
+		r.Notes = append(r.Notes, advice.AsClause(r.GetRequest().GetText()))
 	}
 	if r.GetAnalysis() != nil {
 		r.Analysis, err = s.Analyses.MarkInactive(ctx, r.GetAnalysis())

@@ -20,6 +20,7 @@ const maxImportID = 64
 // Importer is what the service asks of package importer.
 type Importer interface {
 	Import(ctx context.Context, in private.Import) (private.Imported, error)
+	JoinSweeps(ctx context.Context, in *private.Import) (joined map[string]string, _ error)
 	ImportBatch(ctx context.Context, executions []model.Execution, h naming.Hints, batch importer.Batch) (*karasuv1.ImportExecutionsResponse, error)
 	// Execution takes an origin or the ID of a run.
 	Execution(ctx context.Context, origin, runID string) (*karasuv1.GetExecutionResponse, error)

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -42,10 +43,14 @@ func (s *Service) ImportRuns(ctx context.Context, req *connect.Request[karasuv1.
 	if in.Table, err = tableOf(req.Msg); err != nil {
 		return nil, err
 	}
+	joined, err := s.Importer.JoinSweeps(ctx, &in)
+	if err != nil {
+		return nil, err
+	}
 	done, err := s.Importer.Import(ctx, in)
 	out := &karasuv1.ImportRunsResponse{
 		Imported: uint32(done.Added), Unchanged: uint32(done.Unchanged), Restarted: uint32(done.Restarted), Demoted: uint32(done.Demoted),
-		Refused: done.IsRefused,
+		Refused: done.IsRefused, JoinedNames: joined,
 	}
 	for _, c := range done.Corrections {
 		switch {
@@ -69,6 +74,8 @@ func tableOf(req *karasuv1.ImportRunsRequest) (_ *pairing.Table, err error) {
 		return nil, nil
 	}
 	t := &pairing.Table{NameChecksum: m.GetNameChecksum(), IsPartial: m.GetPartial(), IsReviewed: m.GetReviewed(), Replaces: req.GetReplace(), KeepsBoth: m.GetKeepBoth()}
+	t.OtherFiles, t.ContinuesNewJob = m.GetOtherFiles(), m.GetContinuesNewJob()
+	slices.Sort(t.OtherFiles)
 	if name := m.GetDateZone(); name != "" {
 		if t.DateZone, err = time.LoadLocation(name); err != nil {
 			return nil, Invalid("the time zone must be a name such as Europe/Berlin: %q", model.Clip(name))

@@ -35,6 +35,10 @@ func (fakeNode) Status(context.Context) (*karasuv1.StatusResponse, error) {
 	return &karasuv1.StatusResponse{Version: "here"}, nil
 }
 
+func (fakeNode) JoinSweeps(context.Context, *private.Import) (map[string]string, error) {
+	return nil, nil
+}
+
 func (fakeNode) Import(ctx context.Context, in private.Import) (private.Imported, error) {
 	if len(in.Runs) > private.MaxBatch { // the store refuses those before it needs a database
 		return new(private.DB).Import(ctx, in)

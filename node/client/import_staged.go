@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -21,12 +22,14 @@ type StagedImport struct {
 	Table       *karasuv1.ImportedTable
 	// HadJob reports whether a job had runs before this import. It is needed with a Table.
 	HadJob func(job string) bool
+	// OnUncompared, unless nil, gets the number of a batch's new rows if it was too long to look for the runs that they correct.
+	OnUncompared func(rows int)
 }
 
 // Send stores the table by job in batches, each atomically, up to one that is refused. It returns the sum of the answers. If ctx ends, the batch in
 // flight is completed, so the sum is valid with an error too. progress may be nil.
 func (in StagedImport) Send(ctx context.Context, c karasuv1connect.KarasuServiceClient, progress func(done, total int)) (*karasuv1.ImportRunsResponse, error) {
-	sum, sent := new(karasuv1.ImportRunsResponse), 0
+	sum, sent := &karasuv1.ImportRunsResponse{JoinedNames: map[string]string{}}, 0
 	send := func(req *karasuv1.ImportRunsRequest) error {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -38,6 +41,10 @@ func (in StagedImport) Send(ctx context.Context, c karasuv1connect.KarasuService
 		sum.Imported, sum.Unchanged = sum.GetImported()+res.Msg.GetImported(), sum.GetUnchanged()+res.Msg.GetUnchanged()
 		sum.Restarted, sum.Demoted = sum.GetRestarted()+res.Msg.GetRestarted(), sum.GetDemoted()+res.Msg.GetDemoted()
 		sum.Corrections, sum.Refused = append(sum.Corrections, res.Msg.GetCorrections()...), res.Msg.GetRefused()
+		maps.Copy(sum.GetJoinedNames(), res.Msg.GetJoinedNames())
+		if in.OnUncompared != nil && in.isUncompared(req) {
+			in.OnUncompared(int(res.Msg.GetImported()))
+		}
 		return nil
 	}
 	// These come first, so that no later attempt counts as a measurement meanwhile.
@@ -124,7 +131,18 @@ func (in StagedImport) request(places []ingest.Place, first, end int) (*karasuv1
 	widest := max(gapAt(places, first), gapAt(places, end))
 	req.Table.Partial = in.Table.GetPartial() || widest > betweenStarts
 	// All that such a batch could correct are rows of the table itself.
-	continuesNewJob := gapAt(places, first) > betweenJobs && !in.HadJob(req.GetRuns()[0].GetWorkload().GetJob())
-	req.Table.KeepBoth = in.Table.GetKeepBoth() || continuesNewJob || widest == withinRuntime
+	req.Table.ContinuesNewJob = gapAt(places, first) > betweenJobs && !in.HadJob(req.GetRuns()[0].GetWorkload().GetJob())
+	req.Table.KeepBoth = in.Table.GetKeepBoth() || req.GetTable().GetContinuesNewJob() || widest == withinRuntime
 	return req, nil
+}
+
+// isUncompared reports whether a batch may correct stored runs that only its whole table could identify.
+func (in StagedImport) isUncompared(req *karasuv1.ImportRunsRequest) bool {
+	if !req.GetTable().GetPartial() || in.Table.GetKeepBoth() {
+		return false
+	}
+	return slices.ContainsFunc(req.GetRuns(), func(row *karasuv1.Run) bool {
+		lacksTimeOfDay := row.GetStartUnixMillis() == 0 || in.Table.GetDateZone() != ""
+		return lacksTimeOfDay && in.HadJob(row.GetWorkload().GetJob())
+	})
 }

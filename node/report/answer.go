@@ -51,6 +51,10 @@ func WhyNotAsRanked(r *karasuv1.RecommendResponse) string {
 		return "the job's runs are those of several programs or workloads"
 	case karasuv1.AnswerReason_ANSWER_REASON_NO_CANDIDATE:
 		return "every candidate is ruled out"
+	case karasuv1.AnswerReason_ANSWER_REASON_IDLE_CORES:
+		return becauseIdle
+	case karasuv1.AnswerReason_ANSWER_REASON_SWEEP:
+		return becauseSweep
 	default:
 		return ""
 	}

@@ -95,6 +95,9 @@ func AdviceHeadline(j *karasuv1.JobAnalysis) string {
 	if IsInDoubt(j) {
 		return InDoubtHeadline(j.GetProduction(), SizeOfPoint(j.GetSuggested()))
 	}
+	if IsAboutRequest(j) {
+		return requestHeadline(j.GetRequest())
+	}
 	if FallsBack(j) {
 		return fallbackHeadline(j.GetProduction())
 	}

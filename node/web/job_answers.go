@@ -58,7 +58,7 @@ func (s *site) recommend(ctx context.Context, asked *karasuv1.AnalyzeJobRequest,
 	answer := res.GetAnswer()
 	isGuess := res.GetNoEvidence() || res.GetNeverCompleted() || !res.GetLevelKnown()
 	// Such a job only keeps its size, and the page says why.
-	hasNoAdvice := res.GetAnalysis().GetAdvice().GetAction() == report.ActionNone || report.IsInDoubt(j) || report.IsOnlyMeasured(res)
+	hasNoAdvice := res.GetAnalysis().GetAdvice().GetAction() == report.ActionNone || report.IsInDoubt(j) || report.IsOnlyMeasured(res) || report.IsAboutRequest(j)
 	if err != nil || isGuess || hasNoAdvice || answer.GetPrediction().GetRuntimeSeconds() == 0 {
 		return nil, err
 	}

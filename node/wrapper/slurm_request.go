@@ -55,14 +55,8 @@ func (c *slurmCommand) usageOf(end Ending, machineType string, limits slurm.Allo
 	return u
 }
 
-// peakOf rounds a tiny peak up to the lowest that counts, if the job's CPU time shows that Slurm has sampled its program.
 func peakOf(end Ending) uint32 {
-	const severalSamplesSeconds = 120
-	sawProgram := SizedEnding{Ending: end}.busyCPUs() > 0 && end.Slurm.ElapsedSeconds >= severalSamplesSeconds
-	if sawProgram && end.Slurm.PeakMiB > 0 {
-		return uint32(max(end.Slurm.PeakMiB, usage.MinPeakMiB))
-	}
-	return uint32(end.Slurm.PeakMiB)
+	return usage.CountedPeak(uint32(end.Slurm.PeakMiB), end.Slurm.ElapsedSeconds, SizedEnding{Ending: end}.busyCPUs() > 0)
 }
 
 func usageEndingOf(end Ending) karasuv1.UsageEnding {

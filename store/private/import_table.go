@@ -63,7 +63,7 @@ func (d *DB) pairRows(ctx context.Context, rows []model.Run, table *pairing.Tabl
 		for _, i := range positions[name] {
 			jobs[k].Rows = append(jobs[k].Rows, rows[i])
 		}
-		if err := d.findCandidates(ctx, name, &jobs[k], table.IsPartial); err != nil {
+		if err := d.findCandidates(ctx, name, &jobs[k], table); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -96,12 +96,12 @@ func (d *DB) pairRows(ctx context.Context, rows []model.Run, table *pairing.Tabl
 	return kept, e, d.sizeCorrections(ctx, e.corrections)
 }
 
-// findCandidates completes a job that has its rows. A part of a long table usually has no new row, and then needs only its own runs.
-func (d *DB) findCandidates(ctx context.Context, name string, j *pairing.Job, isPartial bool) (err error) {
+// findCandidates completes a job that has its rows. A part of a long table usually has no new row, or nothing to correct, and then needs only its own runs.
+func (d *DB) findCandidates(ctx context.Context, name string, j *pairing.Job, table *pairing.Table) (err error) {
 	var withID []model.Run
 	err = d.kv.View(func(t *kv.Txn) error {
 		for _, row := range j.Rows {
-			if row.Origin == "" && !isPartial {
+			if row.Origin == "" && !table.IsPartial {
 				continue
 			}
 			id, _ := hex.DecodeString(row.ID()) // an ID has only hex digits
@@ -115,7 +115,7 @@ func (d *DB) findCandidates(ctx context.Context, name string, j *pairing.Job, is
 		}
 		return nil
 	})
-	if j.Stored = withID; err == nil && len(withID) < len(j.Rows) {
+	if j.Stored = withID; err == nil && len(withID) < len(j.Rows) && !table.ContinuesNewJob {
 		j.Stored, err = d.runsAround(ctx, name, j.Rows, nil)
 		j.Stored = append(slices.DeleteFunc(j.Stored, hasOrigin), slices.DeleteFunc(withID, func(r model.Run) bool { return !hasOrigin(r) })...)
 	}

@@ -2,8 +2,11 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/karasu-project/karasu/model/lazyregexp"
 )
 
 // pythonPool waits some seconds for a pool, and then computes. Its start method is the default since Python 3.14, which the
@@ -21,6 +24,19 @@ if __name__ == "__main__":
 `
 
 // TestSlurmIdleCores needs two cores to itself, because accounting measures real CPU time.
+const columnsOfRequest = "JobID,JobName,State,Start,Elapsed,Timelimit,NNodes,NCPUS,AllocTRES,ExitCode,NTasks,TotalCPU,MaxRSS"
+
+var advisedRequest = lazyregexp.New(`--(mem|time|cpus-per-task)=\w+`)
+
+// importsAccounting imports some of the user's jobs, once all of them have ended.
+func (u *slurmUser) importsAccounting(filter string) {
+	u.t.Helper()
+	sacct := "sacct -P --allusers --starttime=now-1hour " + filter + " -o " + columnsOfRequest
+	u.slurm.await("sh", "-c", "! "+sacct+" | grep -q 'RUNNING\\|PENDING'")
+	u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "tasks.txt", u.slurm.must(strings.Fields(sacct)...)))
+	u.begin("import csv tasks.txt").ends(0)
+}
+
 func TestSlurmIdleCores(t *testing.T) {
 	if !*allSlurmCases {
 		t.Skip("needs an idle machine; run make slurm-current")
@@ -51,8 +67,20 @@ func TestSlurmIdleCores(t *testing.T) {
 			if isToldToShrink := strings.Contains(out, "CPUs busy"); isToldToShrink != (poolSeconds == 0) {
 				t.Errorf("the advice is wrong:\n%s", out)
 			}
+			want := advisedRequest.FindAllString(u.must("tune", "status", "--job", "md"), -1)
+			u.must("jobs", "delete", "md", "--yes")
+			u.importsAccounting("--name=" + u.name)
+			if got := advisedRequest.FindAllString(u.must("recommend", "--job", u.name), -1); len(want) == 0 || !slices.Equal(got, want) {
+				t.Errorf("the dump advises %q, and karasu run %q", got, want)
+			}
 		})
 	}
+	c.user("array", func(_ *testing.T, u *slurmUser) {
+		u.script("#SBATCH --array=1-10 --time=600", "sleep 1")
+		u.begin(productionOfMD).ends(0, "sacct -P -j JOBID -o "+columnsOfRequest+" >tasks.txt; karasu import csv tasks.txt; karasu recommend --job JOBNAME")
+		u.importsAccounting("--name=" + u.name)
+		u.begin("recommend --job "+u.name).ends(0, "n 10 tasks, the job used at most", "--time=31")
+	})
 	c.user("filled", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --cpus-per-task=64", "sleep 1")
 		u.search("--efficiency 70% --max-runs 1 -- sbatch md.sh").ends(0, "a size counts cores")

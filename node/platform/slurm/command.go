@@ -167,6 +167,10 @@ func (c *Command) Partitions() []string {
 	return strings.FieldsFunc(c.value("partition"), func(r rune) bool { return r == ',' })
 }
 
+var errArray = errors.New("a job array has no single runtime; for advice on its request, submit it with sbatch, and afterwards run: " +
+	"sacct -P -j JOBID -o JobID,JobName,State,Start,Elapsed,Timelimit,NNodes,NCPUS,AllocTRES,ExitCode,NTasks,TotalCPU,MaxRSS >tasks.txt; " +
+	"karasu import csv tasks.txt; karasu recommend --job JOBNAME; or measure only its largest task, as in sbatch --wait --array=7")
+
 // Unsupported returns why the command does not run one job that can be followed, or nil.
 func (c *Command) Unsupported() error {
 	separator := slices.Index(c.rest, ":")
@@ -177,7 +181,7 @@ func (c *Command) Unsupported() error {
 	case c.unsupported != nil:
 		return c.unsupported
 	case c.has("array") && !c.allowsArray:
-		return errors.New("a job array has no single runtime; measure one of its tasks, as in sbatch --wait --array=7, and submit the array with karasu recommend --format sbatch")
+		return errArray
 	case c.has("test-only"):
 		return errors.New("--test-only runs no job")
 	case c.Program == Salloc && len(c.operands()) == 0:

@@ -184,6 +184,9 @@ func (s *Service) assess(ctx context.Context, runs []model.Run, r *karasuv1.Anal
 	}
 	if awaitsFirstRun := len(h.Runs) > 0 && h.Runs[0].Verdict == history.EarlierVersion; awaitsFirstRun {
 		a.Advice.Reason, a.Advice.Warnings = &karasuv1.AnalysisFinding{Kind: "new-version", Text: "The job's new version has no run yet."}, nil
+		if h.Runs[0].Allocation.IsOfSweep() {
+			a.Advice.Reason = &karasuv1.AnalysisFinding{Kind: string(report.FindingSweep)}
+		}
 	}
 	a.Goal = advice.Goal(wanted.In(j.UnitOn(j.Current())))
 	if !ruling.IsInDoubt() {

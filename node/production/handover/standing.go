@@ -48,6 +48,10 @@ type Standing struct {
 
 	// Request is the advice on the job's memory and time limit, or nil.
 	Request *karasuv1.RequestAdvice
+	// IdleOn is the size of a job without a search if Request names fewer cores, and otherwise nil.
+	IdleOn *karasuv1.Configuration
+	// IsSweep is true if the job has only tasks with different parameters, so that no size can be ranked.
+	IsSweep bool
 }
 
 // Rule implements [rationale.Standing]. Every answer that names a job's size goes through these steps.
@@ -67,7 +71,12 @@ func (s Standing) Rule(p rationale.Proposal) rationale.Ruling {
 		return r
 	}
 
-	// 3. So does a job whose search must not be followed, if the question is about that search.
+	// 3. So does one that leaves most of its cores idle. The forecasts for fewer assume that it uses them, and only its user can edit its request.
+	if s.IdleOn != nil && !p.ListsSizes && !p.FollowsFailures {
+		return rationale.Ruling{Reason: karasuv1.AnswerReason_ANSWER_REASON_IDLE_CORES, Size: s.IdleOn}
+	}
+
+	// 4. So does a job whose search must not be followed, if the question is about that search.
 	next := s.withScript(p.Size, inScript)
 	r := rationale.Ruling{Size: p.Size, ScriptSize: inScript, Production: s.describe(next)}
 	switch {
@@ -77,20 +86,20 @@ func (s Standing) Rule(p rationale.Proposal) rationale.Ruling {
 		r.Production.Overrides = false
 	}
 
-	// 4. A machine type that is gone gives way to the second choice.
+	// 5. A machine type that is gone gives way to the second choice.
 	r = s.avoidGoneTypes(p, r)
 	if r.Objection != rationale.None || r.Size == nil {
 		return r
 	}
 
-	// 5. karasu run puts an edited script on probation. Nobody watches a job that is submitted with an answer, so
+	// 6. karasu run puts an edited script on probation. Nobody watches a job that is submitted with an answer, so
 	// that keeps its size until it has run.
 	if inScript != nil && script.isEditedSince(s.Production) {
 		r.Reason, r.Size, r.IsInScript = karasuv1.AnswerReason_ANSWER_REASON_EDITED_SCRIPT, inScript, true
 		return r
 	}
 
-	// 6. The size must suit the script's time limit and its bill.
+	// 7. The size must suit the script's time limit and its bill.
 	if suited := script.suit(r.Size); !proto.Equal(suited, r.Size) {
 		r.Reason, r.Size = karasuv1.AnswerReason_ANSWER_REASON_SCRIPT_LIMITS, suited
 	}

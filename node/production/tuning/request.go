@@ -5,8 +5,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/production/usage"
+	"github.com/karasu-project/karasu/node/runs/jobs"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/wire"
 )
 
 func (l *ledger) ranOnSlurm() bool {
@@ -30,16 +34,76 @@ func (l *ledger) withLargestRequests(reported *karasuv1.ResourceUsage) *karasuv1
 	return stored
 }
 
-// requestAdvice is based on all runs of the job's present version, because the name of a size changes with the script's CPUs
-// and partition, with what Slurm grants and with the unit of a search, whereas its inputs stay the same. The trials of its search on
-// its result and on its own size count too. It is nil if Slurm has measured none of them.
+// requestAdvice is based on all runs of the job's present version that Slurm has measured, whatever their source. It may be nil.
 func (l *ledger) requestAdvice() *karasuv1.RequestAdvice {
+	reported, rows := l.reportedUsages(), l.rowsOfDumps()
+	isTask := func(r model.Run) bool { return r.Allocation.IsOfArray() || r.Allocation.IsOfSweep() }
+	// Only the last run has the present request, so the order of the others does not matter.
+	followsReports := func(model.Run) bool { return false }
+	if entries := l.status.GetHistory(); !l.searchIsLater() {
+		followsReports = func(r model.Run) bool { return r.Start.After(jobs.Start(entries[len(entries)-1])) }
+	}
+	var earlier, later []*karasuv1.ResourceUsage
+	for i := range rows {
+		if u := l.usageOfRow(&rows[i]); followsReports(rows[i]) {
+			later = append(later, u)
+		} else {
+			earlier = append(earlier, u)
+		}
+	}
+	all := slices.Concat(earlier, reported, later)
+	// Whoever measures one task under karasu run has been told to choose the largest.
+	if len(reported) == 0 && slices.ContainsFunc(rows, isTask) {
+		return usage.AdviseTasks(all)
+	}
+	return usage.Advise(all)
+}
+
+// rowsOfDumps returns the runs of the job's present version that only a dump has shown, oldest first.
+func (l *ledger) rowsOfDumps() []model.Run {
+	isFromDump := func(r model.Run) bool { return r.Allocation.FromDump }
+	if !slices.ContainsFunc(l.runs, isFromDump) {
+		return nil
+	}
+	isReported := map[string]bool{}
+	for _, e := range l.status.GetHistory() {
+		if id := e.GetUsage().GetJobId(); id != "" {
+			isReported[id] = true
+		}
+	}
+	rows := slices.DeleteFunc(slices.Concat(l.comparableRuns(), l.job().SweepTasks()), func(r model.Run) bool {
+		return !isFromDump(r) || r.Trial || isReported[r.Allocation.JobID]
+	})
+	slices.SortStableFunc(rows, func(a, b model.Run) int { return a.Start.Compare(b.Start) })
+	return rows
+}
+
+func (l *ledger) usageOfRow(r *model.Run) *karasuv1.ResourceUsage {
+	node := allocation.NodeOf(allocation.ShapeOf(r), l.advisor.Catalog)
+	mayHaveGPUs := r.Allocation.GPUs > 0 || !r.Allocation.ListsGPUs && node.GPUs > 0
+	return usage.OfDump(r, node.Resources, mayHaveGPUs)
+}
+
+// sizeOfRequest returns the size of the job's latest completed run, or nil.
+func (l *ledger) sizeOfRequest() *karasuv1.Configuration {
+	for _, r := range slices.Backward(l.comparableRuns()) {
+		if r.Outcome == model.OK {
+			return wire.FromConfiguration(r.Configuration)
+		}
+	}
+	return nil
+}
+
+// reportedUsages returns those of the runs under karasu run, oldest first. It takes all of the job's present version, because the
+// name of a size changes with the script's CPUs and partition, with what Slurm grants and with the unit of a search, whereas
+// its inputs stay the same. The trials of its search on its result and on its own size count too.
+func (l *ledger) reportedUsages() []*karasuv1.ResourceUsage {
 	measured := slices.DeleteFunc(slices.Clone(l.status.GetHistory()), func(e *karasuv1.TunedRun) bool {
 		return e.GetUsage() == nil || l.isOfEarlierWork(e)
 	})
 	trials := l.terms.GetUsages()
 	if len(measured) == 0 {
-		return usage.Advise(trials)
+		return trials
 	}
 	latest, own := measured[len(measured)-1].GetConfiguration(), l.ownSize()
 	nodesOf := l.nodeCounter()
@@ -64,9 +128,9 @@ func (l *ledger) requestAdvice() *karasuv1.RequestAdvice {
 		}
 	}
 	if l.hasNewTrial() {
-		return usage.Advise(slices.Concat(runs, trials))
+		return slices.Concat(runs, trials)
 	}
-	return usage.Advise(slices.Concat(trials, runs))
+	return slices.Concat(trials, runs)
 }
 
 // nodeCounter returns a function that gives the fewest nodes which hold a size of the job, or 0 for nil.

@@ -25,6 +25,10 @@ func (s *Service) AddSearch(ctx context.Context, j *karasuv1.JobAnalysis) error 
 		return err
 	}
 	j.Production, j.Request = cmp.Or(j.GetProduction(), standing.Next.Message()), standing.Request
+	if standing.IdleOn != nil && !report.IsInDoubt(j) { // the forecasts assume that the job uses its cores
+		j.Advice = &karasuv1.SizingAdvice{Action: report.ActionNone, Reason: &karasuv1.AnalysisFinding{Kind: string(report.FindingIdleCores)}}
+		j.Scaling, j.AlsoTried, j.ScalingBasis = nil, nil, ""
+	}
 	if searched, err := s.jobs.Search(ctx, w); searched == nil {
 		return err
 	}

@@ -28,7 +28,7 @@ type Inquiry struct {
 	Unavailable []string
 }
 
-// Standing returns what an answer must know of a job beside its runs. It is quick for one without a search or a doubt.
+// Standing returns what an answer must know of a job beside its runs. It is quick for one without a search, a doubt or allocations.
 func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, error) {
 	job := in.Workload.Job
 	if err := cmp.Or(checkUnavailable(in.Unavailable), handover.CheckScript(in.Script)); err != nil || job == "" {
@@ -36,12 +36,24 @@ func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, 
 	}
 	out := handover.Standing{Doubts: in.Doubts, Script: in.Script, Request: s.jobs.Summary(job).GetStatus().GetRequest()}
 	searched, err := s.jobs.Search(ctx, model.Workload{Job: job})
-	if err != nil || searched == nil && in.Script == nil && !rationale.MayDecide(in.Doubts) {
+	mayKeepSize := searched != nil || in.Script != nil || rationale.MayDecide(in.Doubts)
+	mayHaveRequest := out.Request != nil || s.db.JobRecord(job).GetAllocated()
+	if err != nil || !mayKeepSize && !mayHaveRequest {
 		return out, err
 	}
 	l, err := s.open(ctx, job)
 	if err != nil {
 		return out, err
+	}
+	out.Request = l.requestAdvice()
+	if searched == nil {
+		out.IsSweep = len(l.job().SweepTasks()) > 0 && len(l.comparableRuns()) == 0
+		if out.Request.GetCpus() > 0 {
+			out.IdleOn = l.sizeOfRequest()
+		}
+	}
+	if !mayKeepSize {
+		return out, nil
 	}
 	next, f, err := l.expect(ctx, true)
 	if err != nil {
@@ -55,7 +67,6 @@ func (s *Service) Standing(ctx context.Context, in Inquiry) (handover.Standing, 
 	if searched == nil {
 		return out, nil
 	}
-	out.Request = l.requestAdvice()
 	if ofQuestion, err := s.jobs.Search(ctx, in.Workload); ofQuestion == nil { // the question is about another workload
 		return out, err
 	}

@@ -22,10 +22,14 @@ type cores struct {
 }
 
 // adviseCores advises fewer CPUs if even the busiest of several runs on one node without GPUs has left most of them idle.
+// If a dump also has a run on fewer, the job's curve has measured what this rule only estimates.
 func adviseCores(runs []*karasuv1.ResourceUsage) cores {
 	cpus := runs[len(runs)-1].GetCpus()
 	counted, busiest := 0, 0.0
 	for _, run := range runs {
+		if hadFewer := run.GetCpus() > 0 && run.GetCpus() < cpus; hadFewer && run.GetFromDump() && run.GetEnding() == completed {
+			return cores{}
+		}
 		if run.GetEnding() == completed && run.GetCpus() == cpus && run.GetElapsedSeconds() >= minRunSeconds {
 			counted, busiest = counted+1, max(busiest, run.GetCpuSeconds()/float64(run.GetElapsedSeconds()))
 		}
@@ -39,8 +43,12 @@ func adviseCores(runs []*karasuv1.ResourceUsage) cores {
 // describe returns a sentence. Memory that is granted for each CPU would shrink with them, so it always names --mem.
 func (c cores) describe(latest *karasuv1.ResourceUsage, advisedMiB uint32) string {
 	request := fmt.Sprintf("--cpus-per-task=%d", c.advised)
-	if latest.GetTasks() > 1 {
+	// A dump shows neither the script's --ntasks, nor the peak of steps that run at once.
+	switch mayNeedTasks := latest.GetFromDump() && latest.GetPeakMib() == 0; {
+	case latest.GetTasks() > 1, mayNeedTasks:
 		request = fmt.Sprintf("%d CPUs in all", c.advised)
+	case latest.GetFromDump():
+		request = "--ntasks=1 " + request
 	}
 	memory := "a --mem that keeps its memory"
 	if advisedMiB > 0 {

@@ -13,7 +13,7 @@ import (
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
 
-var histories = flag.String("histories", "", "CSV file for BenchmarkHistories: source,job,cores,requested_mib,peak_mib,limit_s,runtime_s")
+var histories = flag.String("histories", "", "CSV file for the benchmarks: source,job,cores,requested_mib,peak_mib,limit_s,runtime_s")
 
 // user returns the script of a job's next run, after the latest one has completed.
 type user func(present script, runs []*karasuv1.ResourceUsage) script
@@ -40,6 +40,48 @@ var users = map[string]user{
 // BenchmarkHistories replays recurring jobs whose users edit their scripts. A lost attempt costs the run's whole length, and
 // is repeated with the advice that follows it. The saving is a mean over the file's sources.
 func BenchmarkHistories(b *testing.B) {
+	rows := readHistories(b)
+	for name, next := range users {
+		b.Run(name, func(b *testing.B) { replay(b, rows, next, 0) })
+		b.Run(name+"-with-tiny-peaks", func(b *testing.B) { replay(b, rows, next, MinPeakMiB) })
+	}
+}
+
+// BenchmarkTasks gives the second half of each workflow's tasks the request that its first half advises.
+func BenchmarkTasks(b *testing.B) {
+	type task struct{ requested, peak, limit, seconds float64 }
+	byJob := map[string][]task{}
+	for _, row := range readHistories(b) {
+		var t task
+		if _, err := fmt.Sscan(strings.Join(row[3:], " "), &t.requested, &t.peak, &t.limit, &t.seconds); err != nil {
+			b.Fatal(err)
+		}
+		if row[0] == "workflows" {
+			byJob[row[1]] = append(byJob[row[1]], t)
+		}
+	}
+	var asked, got, killed, later float64
+	for _, tasks := range byJob {
+		own, half := script{uint32(tasks[0].requested), uint32(tasks[0].limit)}, len(tasks)/2
+		var first []*karasuv1.ResourceUsage
+		for _, t := range tasks[:half] {
+			first = append(first, own.run(min(uint32(t.peak), own.mib), min(uint32(t.seconds), cmp.Or(own.seconds, unlimited))))
+		}
+		next := own.taking(AdviseTasks(first))
+		for _, t := range tasks[half:] {
+			asked, got, later = asked+t.requested*t.seconds, got+float64(next.mib)*t.seconds, later+1
+			if min(t.peak, t.requested) > float64(next.mib) || next.seconds < own.seconds && t.seconds > float64(next.seconds) {
+				killed++
+			}
+		}
+	}
+	b.ReportMetric(100*(1-got/asked), "%saved")
+	b.ReportMetric(100*killed/later, "%killed")
+	b.ReportMetric(later, "tasks")
+}
+
+func readHistories(b *testing.B) [][]string {
+	b.Helper()
 	if *histories == "" {
 		b.Skip("needs -histories")
 	}
@@ -51,10 +93,7 @@ func BenchmarkHistories(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for name, next := range users {
-		b.Run(name, func(b *testing.B) { replay(b, rows[1:], next, 0) })
-		b.Run(name+"-with-tiny-peaks", func(b *testing.B) { replay(b, rows[1:], next, MinPeakMiB) })
-	}
+	return rows[1:]
 }
 
 // replay raises each peak to lowestMiB, as a command does if CPU time shows that Slurm has seen the program.

@@ -84,7 +84,7 @@ func (e evidence) describe(advice *karasuv1.RequestAdvice) string {
 	if len(uses) == 0 {
 		return ""
 	}
-	sentences := []string{fmt.Sprintf("In %s, the job used at most %s.", report.Counted(e.wholeRuns, "run"), strings.Join(uses, ", and "))}
+	sentences := []string{fmt.Sprintf("In %s, the job used at most %s.", report.Counted(e.wholeRuns, e.noun), strings.Join(uses, ", and "))}
 	sentences = append(sentences, risks...)
 	if len(options) > 0 {
 		sentences = append(sentences, fmt.Sprintf("For inputs no larger than these, try %s.%s", strings.Join(options, " "), replacement))
@@ -92,23 +92,23 @@ func (e evidence) describe(advice *karasuv1.RequestAdvice) string {
 	return strings.Join(sentences, " ")
 }
 
-func (e evidence) describeTimeout(advisedSeconds uint32) string {
+func (e evidence) describeTimeout(subject string, advisedSeconds uint32) string {
 	limit := describeSeconds(e.time.granted)
 	if advisedSeconds == 0 {
-		return fmt.Sprintf("The job ran out of time at %s, and its partition or account allows no more. It needs a faster size, another partition or checkpoints.", limit)
+		return fmt.Sprintf("%s ran out of time at %s, and its partition or account allows no more. It needs a faster size, another partition or checkpoints.", subject, limit)
 	}
-	return fmt.Sprintf("The job ran out of time at %s. As a guess, try %s.", limit, timeOption(advisedSeconds))
+	return fmt.Sprintf("%s ran out of time at %s. As a guess, try %s.", subject, limit, timeOption(advisedSeconds))
 }
 
-func (e evidence) describeKill(advisedMiB uint32) string {
+func (e evidence) describeKill(subject string, advisedMiB uint32) string {
 	granted := e.latest.GetGrantedMib()
 	switch {
 	case granted == 0 || e.latest.GetUnevenNodes():
-		return "The job ran out of memory. As a guess, double its --mem or --mem-per-cpu."
+		return subject + " ran out of memory. As a guess, double its --mem or --mem-per-cpu."
 	case advisedMiB == 0:
-		return fmt.Sprintf("The job ran out of memory at %s, and a node of its partition has little more. It needs more nodes or larger ones.", describeMiB(granted))
+		return fmt.Sprintf("%s ran out of memory at %s, and a node of its partition has little more. It needs more nodes or larger ones.", subject, describeMiB(granted))
 	}
-	return fmt.Sprintf("The job ran out of memory at %s. As a guess, try %s.%s", describeMiB(granted), MemoryOption(advisedMiB), e.describeReplacement())
+	return fmt.Sprintf("%s ran out of memory at %s. As a guess, try %s.%s", subject, describeMiB(granted), MemoryOption(advisedMiB), e.describeReplacement())
 }
 
 // describeReplacement returns a sentence with a leading space, or "". Slurm rejects a script with two options for memory.
@@ -116,6 +116,8 @@ func (e evidence) describeReplacement() string {
 	switch {
 	case e.latest.GetMemoryPerCpu():
 		return " That --mem replaces the script's --mem-per-cpu."
+	case e.latest.GetFromDump():
+		return " That --mem replaces any --mem-per-cpu."
 	case e.latest.GetMemoryPerGpu():
 		return " That --mem replaces the script's --mem-per-gpu."
 	}

@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -105,14 +106,19 @@ type evidence struct {
 	wholeRuns    int
 	memory, time resource
 	isUneven     bool
+	// hidesPeak is true if some run's memory is unknown, and no run under karasu run shows it instead.
+	hidesPeak bool
+	// noun is what the text calls a run.
+	noun string
 }
 
 func summarise(runs []*karasuv1.ResourceUsage) evidence {
 	latest := runs[len(runs)-1]
 	e := evidence{
-		latest: latest,
-		memory: resource{requested: latest.GetScriptMib(), granted: latest.GetGrantedMib(), allowed: latest.GetMaxMib()},
-		time:   resource{requested: latest.GetScriptSeconds(), granted: grantedSeconds(latest), allowed: latest.GetMaxSeconds()},
+		latest: latest, noun: "run",
+		hidesPeak: slices.ContainsFunc(runs, hidesPeak) && !slices.ContainsFunc(runs, func(r *karasuv1.ResourceUsage) bool { return !r.GetFromDump() }),
+		memory:    resource{requested: latest.GetScriptMib(), granted: latest.GetGrantedMib(), allowed: latest.GetMaxMib()},
+		time:      resource{requested: latest.GetScriptSeconds(), granted: grantedSeconds(latest), allowed: latest.GetMaxSeconds()},
 	}
 	// The limits are cautious estimates, and Slurm has evidently allowed what the latest run had.
 	for _, r := range []*resource{&e.memory, &e.time} {
@@ -165,7 +171,7 @@ func grantedSeconds(run *karasuv1.ResourceUsage) uint32 {
 
 // Advise returns the advice for the runs of one job, oldest first. It is nil if they show nothing.
 func Advise(runs []*karasuv1.ResourceUsage) *karasuv1.RequestAdvice {
-	if len(runs) == 0 {
+	if len(runs) == 0 || endsAsChain(runs) {
 		return nil
 	}
 	e := summarise(runs)
@@ -175,10 +181,10 @@ func Advise(runs []*karasuv1.ResourceUsage) *karasuv1.RequestAdvice {
 		if !e.latest.GetUnevenNodes() { // otherwise no single amount suits all nodes
 			advice.MemoryMib = e.memory.afterLoss(e.coveringMiB())
 		}
-		advice.Text, advice.Notable = e.describeKill(advice.GetMemoryMib()), true
+		advice.Text, advice.Notable = e.describeKill("The job", advice.GetMemoryMib()), true
 	case lackedTime(e.latest):
 		advice.TimeSeconds = e.time.afterLoss(e.coveringSeconds())
-		advice.Text, advice.Notable = e.describeTimeout(advice.GetTimeSeconds()), true
+		advice.Text, advice.Notable = e.describeTimeout("The job", advice.GetTimeSeconds()), true
 	case e.wholeRuns > 0:
 		advice.MemoryMib, advice.TimeSeconds = e.memoryMiB(), e.timeSeconds()
 		advice.Notable = e.memory.isNotable(advice.GetMemoryMib()) || e.time.isNotable(advice.GetTimeSeconds())
@@ -211,7 +217,7 @@ func (e evidence) coveringSeconds() float64 {
 }
 
 func (e evidence) memoryMiB() uint32 {
-	if e.memory.highestOfWhole == 0 || e.isUneven {
+	if e.memory.highestOfWhole == 0 || e.isUneven || e.hidesPeak {
 		return 0
 	}
 	mib := e.memory.bound(e.coveringMiB())

@@ -300,7 +300,7 @@ func (im *Importer) Unmatched(ctx context.Context) ([]*karasuv1.UnmatchedGroup, 
 	return out, len(unnamed), nil
 }
 
-// ApplyRules reads the rules of the configuration file anew and names all executions by
+// ApplyRules reads the rules of the configuration file anew and names all executions and the runs of dumps by
 // them, also where the context ends meanwhile. A file with a mistake changes nothing.
 func (im *Importer) ApplyRules(ctx context.Context) (*karasuv1.ApplyRulesResponse, error) {
 	im.renaming.Lock()
@@ -310,8 +310,13 @@ func (im *Importer) ApplyRules(ctx context.Context) (*karasuv1.ApplyRulesRespons
 		return nil, err
 	}
 	done, err := im.rename(context.WithoutCancel(ctx), true)
+	movedTasks := 0
+	if err == nil {
+		movedTasks, err = im.moveTasks(context.WithoutCancel(ctx), rules)
+	}
 	return &karasuv1.ApplyRulesResponse{
-		Rules: uint32(rules.Len()), Executions: uint32(done.Executions), Runs: uint32(done.Runs),
+		MovedTasks: uint32(movedTasks),
+		Rules:      uint32(rules.Len()), Executions: uint32(done.Executions), Runs: uint32(done.Runs),
 		Added: uint32(done.Added), Changed: uint32(done.Changed), Removed: uint32(done.Removed),
 	}, err
 }

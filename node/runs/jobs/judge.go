@@ -156,7 +156,7 @@ func (j Judge) judge(ctx context.Context, runs []model.Run, ignored map[string]h
 		return err
 	}
 	standing := whole.standing()
-	for _, verdict := range []history.Verdict{history.EarlierVersion, history.Replaced, history.Unchecked, history.Stray} {
+	for _, verdict := range []history.Verdict{history.EarlierVersion, history.Replaced, history.Unchecked, history.SweepTask, history.Stray} {
 		exclude(verdict, func(r model.Run) bool { return standing(&r) == verdict })
 	}
 	if check := search.GetCheck(); check.GetAwaited() != nil {

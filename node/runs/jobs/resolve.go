@@ -71,6 +71,12 @@ func (j Job) RunsOf(w model.Workload) []model.Run {
 	return j.where(func(r *model.Run) bool { return belongs(r) && standing(r) == history.Counts })
 }
 
+// SweepTasks returns the job's runs that would count if they did equal work.
+func (j Job) SweepTasks() []model.Run {
+	standing := j.standing()
+	return j.where(func(r *model.Run) bool { return standing(r) == history.SweepTask })
+}
+
 func (j Job) where(keep func(*model.Run) bool) []model.Run {
 	kept := make([]model.Run, 0, len(j.Runs))
 	for i := range j.Runs {

@@ -116,6 +116,8 @@ func (j Job) standing() func(*model.Run) history.Verdict {
 			return history.Replaced
 		case j.isUnchecked(r):
 			return history.Unchecked
+		case r.Allocation.IsOfSweep():
+			return history.SweepTask
 		case r.Allocation.IsStray:
 			return history.Stray
 		}

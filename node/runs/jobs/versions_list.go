@@ -102,7 +102,7 @@ func (j Job) describeVersions(runs []model.Run) []*karasuv1.JobVersion {
 	timelineOf, counts := j.timelines(), map[float64]uint32{}
 	for i := range runs {
 		r := &runs[i]
-		if isSetAside := r.Doubts.Has(model.DoubtReplaced) || j.isUnchecked(r) || r.Allocation.IsStray; isSetAside {
+		if isSetAside := r.Doubts.Has(model.DoubtReplaced) || j.isUnchecked(r) || r.Allocation.IsStray || r.Allocation.IsOfSweep(); isSetAside {
 			continue
 		}
 		own := timelineOf(r)

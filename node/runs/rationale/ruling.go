@@ -54,6 +54,11 @@ func (r Ruling) Replaces() bool { return r.Reason != karasuv1.AnswerReason_ANSWE
 // IsInDoubt reports whether a doubt has decided.
 func (r Ruling) IsInDoubt() bool { return r.Reason == karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT }
 
+// HasIdleCores reports whether the advice on the job's request has taken the place of a ranking.
+func (r Ruling) HasIdleCores() bool {
+	return r.Reason == karasuv1.AnswerReason_ANSWER_REASON_IDLE_CORES
+}
+
 // Answer returns the answer of a ruling that replaces a suggested size, which may be nil. It has no forecast.
 func (r Ruling) Answer(suggested *karasuv1.Configuration) *karasuv1.Answer {
 	a := &karasuv1.Answer{
@@ -61,7 +66,7 @@ func (r Ruling) Answer(suggested *karasuv1.Configuration) *karasuv1.Answer {
 		Reason: r.Reason, Suggested: suggested, Objection: string(r.Objection), IsInScript: r.IsInScript, Notes: r.Notes,
 	}
 	// After a lost run, the job returns to its own size from another.
-	isOwn := r.IsInScript || r.Objection != None || r.Reason == karasuv1.AnswerReason_ANSWER_REASON_NEVER_COMPLETED
+	isOwn := r.IsInScript || r.Objection != None || r.Reason == karasuv1.AnswerReason_ANSWER_REASON_NEVER_COMPLETED || r.HasIdleCores()
 	switch {
 	case r.Size == nil:
 		a.Action, a.Prediction = karasuv1.AnswerAction_ANSWER_ACTION_NONE, nil

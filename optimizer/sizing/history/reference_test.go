@@ -29,6 +29,7 @@ var remedies = map[Verdict]string{
 	EarlierVersion: "None is needed. After a [rollback](../guides/job-changes.md#roll-back), use `karasu jobs set NAME --use-version N`.",
 	Replaced:       "None is needed. A row counts again if you import its table with `--replace`.",
 	Unchecked:      "Repeat `karasu search run`, which completes the check.",
+	SweepTask:      "None is needed. [Tasks with different parameters](../guides/import.md#arrays-and-sweeps) form no curve.",
 	Stray:          "None is needed. [Further such runs](input-formats.md#output-of-sacct) make them count.",
 	Forgiven:       "None is needed. `karasu tune resume` has set the run aside, so that its size can be tried again.",
 	Restarted:      "Measure the size in a run that is not requeued or resized, and that reuses no [checkpoint](../guides/checkpoint.md#a-job-that-already-has-the-code).",

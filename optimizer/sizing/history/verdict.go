@@ -16,6 +16,7 @@ const (
 	EarlierVersion Verdict = "earlier-version"
 	Replaced       Verdict = "replaced"
 	Unchecked      Verdict = "unchecked"
+	SweepTask      Verdict = "sweep-task"
 	Stray          Verdict = "stray"
 
 	// [OtherWorkOf] compares production with the trials.
@@ -50,6 +51,7 @@ var reasons = map[Verdict]string{ //nolint:gosec // PassedPeak is no password
 	EarlierVersion: "belongs to an earlier version of the job",
 	Replaced:       "another measurement stands in its place",
 	Unchecked:      "its search has yet to check whether the job has changed",
+	SweepTask:      "a task of a sweep, which advises only the job's request",
 	Stray:          "one of a few runs on a part of a node, in a job on whole nodes",
 	OtherWork:      "may have done other work than the job's trials",
 	OtherContext:   "counted with another Spark context of its command",

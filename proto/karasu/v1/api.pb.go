@@ -357,6 +357,10 @@ const (
 	AnswerReason_ANSWER_REASON_MIXED_JOB AnswerReason = 14
 	// Every candidate is ruled out.
 	AnswerReason_ANSWER_REASON_NO_CANDIDATE AnswerReason = 15
+	// The job leaves most of its cores idle. The request names fewer, and the size stays until the job's script is edited.
+	AnswerReason_ANSWER_REASON_IDLE_CORES AnswerReason = 16
+	// The job's runs are tasks with different parameters, so there is advice only on its request.
+	AnswerReason_ANSWER_REASON_SWEEP AnswerReason = 17
 )
 
 // Enum value maps for AnswerReason.
@@ -378,6 +382,8 @@ var (
 		13: "ANSWER_REASON_OUTGROWN",
 		14: "ANSWER_REASON_MIXED_JOB",
 		15: "ANSWER_REASON_NO_CANDIDATE",
+		16: "ANSWER_REASON_IDLE_CORES",
+		17: "ANSWER_REASON_SWEEP",
 	}
 	AnswerReason_value = map[string]int32{
 		"ANSWER_REASON_UNSPECIFIED":     0,
@@ -396,6 +402,8 @@ var (
 		"ANSWER_REASON_OUTGROWN":        13,
 		"ANSWER_REASON_MIXED_JOB":       14,
 		"ANSWER_REASON_NO_CANDIDATE":    15,
+		"ANSWER_REASON_IDLE_CORES":      16,
+		"ANSWER_REASON_SWEEP":           17,
 	}
 )
 
@@ -855,7 +863,13 @@ type RunAllocation struct {
 	// The table may count physical cores instead of vCPUs.
 	MayBeCores bool `protobuf:"varint,12,opt,name=may_be_cores,json=mayBeCores,proto3" json:"may_be_cores,omitempty"`
 	// The run is one of a few on a part of a node, in a job on whole nodes, and does not count. Only the daemon sets it.
-	IsStray       bool `protobuf:"varint,13,opt,name=is_stray,json=isStray,proto3" json:"is_stray,omitempty"`
+	IsStray bool `protobuf:"varint,13,opt,name=is_stray,json=isStray,proto3" json:"is_stray,omitempty"`
+	// The name that the run has in Slurm, if a naming rule has made it a task of a sweep.
+	TaskName string `protobuf:"bytes,14,opt,name=task_name,json=taskName,proto3" json:"task_name,omitempty"`
+	// What each node of a dump's run was granted. 0 is unknown.
+	MemoryMib uint32 `protobuf:"varint,15,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
+	// The most tasks that one of its steps had. 0 is unknown.
+	Tasks         uint32 `protobuf:"varint,16,opt,name=tasks,proto3" json:"tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -979,6 +993,27 @@ func (x *RunAllocation) GetIsStray() bool {
 		return x.IsStray
 	}
 	return false
+}
+
+func (x *RunAllocation) GetTaskName() string {
+	if x != nil {
+		return x.TaskName
+	}
+	return ""
+}
+
+func (x *RunAllocation) GetMemoryMib() uint32 {
+	if x != nil {
+		return x.MemoryMib
+	}
+	return 0
+}
+
+func (x *RunAllocation) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
 }
 
 // InterruptedAttempt is a row of a dump that is no run, because Slurm requeued, preempted or resized its job.
@@ -1677,9 +1712,13 @@ type ImportedTable struct {
 	// ReviewTable will follow.
 	Reviewed bool `protobuf:"varint,4,opt,name=reviewed,proto3" json:"reviewed,omitempty"`
 	// No row corrects a run, unless it has that run's origin.
-	KeepBoth      bool `protobuf:"varint,5,opt,name=keep_both,json=keepBoth,proto3" json:"keep_both,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeepBoth bool `protobuf:"varint,5,opt,name=keep_both,json=keepBoth,proto3" json:"keep_both,omitempty"`
+	// The name_checksum of the other files of the same command. No row without a start corrects their runs.
+	OtherFiles []uint32 `protobuf:"fixed32,6,rep,packed,name=other_files,json=otherFiles,proto3" json:"other_files,omitempty"`
+	// All stored runs of the rows' job are from earlier requests of this table, so there is nothing to correct.
+	ContinuesNewJob bool `protobuf:"varint,7,opt,name=continues_new_job,json=continuesNewJob,proto3" json:"continues_new_job,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ImportedTable) Reset() {
@@ -1747,6 +1786,20 @@ func (x *ImportedTable) GetKeepBoth() bool {
 	return false
 }
 
+func (x *ImportedTable) GetOtherFiles() []uint32 {
+	if x != nil {
+		return x.OtherFiles
+	}
+	return nil
+}
+
+func (x *ImportedTable) GetContinuesNewJob() bool {
+	if x != nil {
+		return x.ContinuesNewJob
+	}
+	return false
+}
+
 type ImportRunsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Imported uint32                 `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"`
@@ -1758,7 +1811,9 @@ type ImportRunsResponse struct {
 	Restarted uint32 `protobuf:"varint,4,opt,name=restarted,proto3" json:"restarted,omitempty"`
 	Demoted   uint32 `protobuf:"varint,5,opt,name=demoted,proto3" json:"demoted,omitempty"`
 	// Nothing was stored, because new rows without a start have displaced stored runs from their table. Set replace or keep_both.
-	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
+	Refused bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
+	// The job of each name in a dump that a naming rule has joined with others.
+	JoinedNames   map[string]string `protobuf:"bytes,7,rep,name=joined_names,json=joinedNames,proto3" json:"joined_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1833,6 +1888,13 @@ func (x *ImportRunsResponse) GetRefused() bool {
 		return x.Refused
 	}
 	return false
+}
+
+func (x *ImportRunsResponse) GetJoinedNames() map[string]string {
+	if x != nil {
+		return x.JoinedNames
+	}
+	return nil
 }
 
 // RunCorrection is a stored run, and the version that its row states.
@@ -5043,6 +5105,8 @@ type RecommendResponse struct {
 	UnmeasuredNeighbours []*Configuration `protobuf:"bytes,132,rep,name=unmeasured_neighbours,json=unmeasuredNeighbours,proto3" json:"unmeasured_neighbours,omitempty"`
 	// The peers' records of the job's program have not all arrived yet.
 	ProgramArriving bool `protobuf:"varint,133,opt,name=program_arriving,json=programArriving,proto3" json:"program_arriving,omitempty"`
+	// The advice on a Slurm job's memory, time and cores. Its text is also a note, unless it is the answer.
+	Request *RequestAdvice `protobuf:"bytes,223,opt,name=request,proto3" json:"request,omitempty"`
 	// As in SearchState.
 	CostUnit string `protobuf:"bytes,162,opt,name=cost_unit,json=costUnit,proto3" json:"cost_unit,omitempty"`
 	// The time after which the job's command has given up by itself in a trial, or 0. It counts like a target.
@@ -5389,6 +5453,13 @@ func (x *RecommendResponse) GetProgramArriving() bool {
 		return x.ProgramArriving
 	}
 	return false
+}
+
+func (x *RecommendResponse) GetRequest() *RequestAdvice {
+	if x != nil {
+		return x.Request
+	}
+	return nil
 }
 
 func (x *RecommendResponse) GetCostUnit() string {
@@ -7047,7 +7118,7 @@ type Sources_Contributor struct {
 
 func (x *Sources_Contributor) Reset() {
 	*x = Sources_Contributor{}
-	mi := &file_karasu_v1_api_proto_msgTypes[61]
+	mi := &file_karasu_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7059,7 +7130,7 @@ func (x *Sources_Contributor) String() string {
 func (*Sources_Contributor) ProtoMessage() {}
 
 func (x *Sources_Contributor) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[61]
+	mi := &file_karasu_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7124,7 +7195,7 @@ type Sources_Omission struct {
 
 func (x *Sources_Omission) Reset() {
 	*x = Sources_Omission{}
-	mi := &file_karasu_v1_api_proto_msgTypes[62]
+	mi := &file_karasu_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7136,7 +7207,7 @@ func (x *Sources_Omission) String() string {
 func (*Sources_Omission) ProtoMessage() {}
 
 func (x *Sources_Omission) ProtoReflect() protoreflect.Message {
-	mi := &file_karasu_v1_api_proto_msgTypes[62]
+	mi := &file_karasu_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7229,7 +7300,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"_gpu_modelB\x11\n" +
 	"\x0f_table_checksumB\x0f\n" +
-	"\r_slurm_job_idJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xe4\x02\n" +
+	"\r_slurm_job_idJ\x06\b\xb5\x01\x10\xb6\x01R\x11size_without_gpus\"\xb6\x03\n" +
 	"\rRunAllocation\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x12\n" +
@@ -7246,7 +7317,11 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x04part\x18\v \x01(\tR\x04part\x12 \n" +
 	"\fmay_be_cores\x18\f \x01(\bR\n" +
 	"mayBeCores\x12\x19\n" +
-	"\bis_stray\x18\r \x01(\bR\aisStray\"\x92\x01\n" +
+	"\bis_stray\x18\r \x01(\bR\aisStray\x12\x1b\n" +
+	"\ttask_name\x18\x0e \x01(\tR\btaskName\x12\x1d\n" +
+	"\n" +
+	"memory_mib\x18\x0f \x01(\rR\tmemoryMib\x12\x14\n" +
+	"\x05tasks\x18\x10 \x01(\rR\x05tasks\"\x92\x01\n" +
 	"\x12InterruptedAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12*\n" +
@@ -7320,20 +7395,27 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vinterrupted\x18\x03 \x03(\v2\x1d.karasu.v1.InterruptedAttemptR\vinterrupted\x12.\n" +
 	"\x05table\x18\x04 \x01(\v2\x18.karasu.v1.ImportedTableR\x05table\x12\x1d\n" +
 	"\n" +
-	"job_prefix\x18\x05 \x01(\tR\tjobPrefix\"\xa4\x01\n" +
+	"job_prefix\x18\x05 \x01(\tR\tjobPrefix\"\xf1\x01\n" +
 	"\rImportedTable\x12#\n" +
 	"\rname_checksum\x18\x01 \x01(\aR\fnameChecksum\x12\x1b\n" +
 	"\tdate_zone\x18\x02 \x01(\tR\bdateZone\x12\x18\n" +
 	"\apartial\x18\x03 \x01(\bR\apartial\x12\x1a\n" +
 	"\breviewed\x18\x04 \x01(\bR\breviewed\x12\x1b\n" +
-	"\tkeep_both\x18\x05 \x01(\bR\bkeepBoth\"\xdc\x01\n" +
+	"\tkeep_both\x18\x05 \x01(\bR\bkeepBoth\x12\x1f\n" +
+	"\vother_files\x18\x06 \x03(\aR\n" +
+	"otherFiles\x12*\n" +
+	"\x11continues_new_job\x18\a \x01(\bR\x0fcontinuesNewJob\"\xef\x02\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\rR\tunchanged\x12:\n" +
 	"\vcorrections\x18\x03 \x03(\v2\x18.karasu.v1.RunCorrectionR\vcorrections\x12\x1c\n" +
 	"\trestarted\x18\x04 \x01(\rR\trestarted\x12\x18\n" +
 	"\ademoted\x18\x05 \x01(\rR\ademoted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\bR\arefused\"\x9f\x01\n" +
+	"\arefused\x18\x06 \x01(\bR\arefused\x12Q\n" +
+	"\fjoined_names\x18\a \x03(\v2..karasu.v1.ImportRunsResponse.JoinedNamesEntryR\vjoinedNames\x1a>\n" +
+	"\x10JoinedNamesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\x01\n" +
 	"\rRunCorrection\x12&\n" +
 	"\x06stored\x18\x01 \x01(\v2\x0e.karasu.v1.RunR\x06stored\x12*\n" +
 	"\bimported\x18\x02 \x01(\v2\x0e.karasu.v1.RunR\bimported\x12\x1a\n" +
@@ -7659,7 +7741,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tobjection\x18\a \x01(\tR\tobjection\x12 \n" +
 	"\fis_in_script\x18\b \x01(\bR\n" +
 	"isInScript\x12\x14\n" +
-	"\x05notes\x18\t \x03(\tR\x05notes\"\x8b\x10\n" +
+	"\x05notes\x18\t \x03(\tR\x05notes\"\xc0\x10\n" +
 	"\x11RecommendResponse\x12*\n" +
 	"\x06answer\x18\xdc\x01 \x01(\v2\x11.karasu.v1.AnswerR\x06answer\x127\n" +
 	"\vpredictions\x18\x01 \x03(\v2\x15.karasu.v1.PredictionR\vpredictions\x12+\n" +
@@ -7716,7 +7798,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"close_call\x18\x83\x01 \x01(\v2\x14.karasu.v1.CloseCallR\tcloseCall\x12N\n" +
 	"\x15unmeasured_neighbours\x18\x84\x01 \x03(\v2\x18.karasu.v1.ConfigurationR\x14unmeasuredNeighbours\x12*\n" +
-	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArriving\x12\x1c\n" +
+	"\x10program_arriving\x18\x85\x01 \x01(\bR\x0fprogramArriving\x123\n" +
+	"\arequest\x18\xdf\x01 \x01(\v2\x18.karasu.v1.RequestAdviceR\arequest\x12\x1c\n" +
 	"\tcost_unit\x18\xa2\x01 \x01(\tR\bcostUnit\x12+\n" +
 	"\x11own_limit_seconds\x18\xdd\x01 \x01(\x01R\x0fownLimitSeconds\x12O\n" +
 	"\x13forecast_comparison\x18\xde\x01 \x01(\v2\x1d.karasu.v1.ForecastComparisonR\x12forecastComparisonB\a\n" +
@@ -7926,7 +8009,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x11ANSWER_ACTION_USE\x10\x01\x12\x16\n" +
 	"\x12ANSWER_ACTION_KEEP\x10\x02\x12\x1e\n" +
 	"\x1aANSWER_ACTION_RELEASE_IDLE\x10\x03\x12\x16\n" +
-	"\x12ANSWER_ACTION_NONE\x10\x04*\xf9\x03\n" +
+	"\x12ANSWER_ACTION_NONE\x10\x04*\xb0\x04\n" +
 	"\fAnswerReason\x12\x1d\n" +
 	"\x19ANSWER_REASON_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15ANSWER_REASON_RANKING\x10\x01\x12\x1f\n" +
@@ -7944,7 +8027,9 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\x1bANSWER_REASON_ONLY_MEASURED\x10\f\x12\x1a\n" +
 	"\x16ANSWER_REASON_OUTGROWN\x10\r\x12\x1b\n" +
 	"\x17ANSWER_REASON_MIXED_JOB\x10\x0e\x12\x1e\n" +
-	"\x1aANSWER_REASON_NO_CANDIDATE\x10\x0f2\xf0\x1b\n" +
+	"\x1aANSWER_REASON_NO_CANDIDATE\x10\x0f\x12\x1c\n" +
+	"\x18ANSWER_REASON_IDLE_CORES\x10\x10\x12\x17\n" +
+	"\x13ANSWER_REASON_SWEEP\x10\x112\xf0\x1b\n" +
 	"\rKarasuService\x12?\n" +
 	"\x06Status\x12\x18.karasu.v1.StatusRequest\x1a\x19.karasu.v1.StatusResponse\"\x00\x12K\n" +
 	"\n" +
@@ -8009,7 +8094,7 @@ func file_karasu_v1_api_proto_rawDescGZIP() []byte {
 }
 
 var file_karasu_v1_api_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_karasu_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_karasu_v1_api_proto_goTypes = []any{
 	(Outcome)(0),                         // 0: karasu.v1.Outcome
 	(Timing)(0),                          // 1: karasu.v1.Timing
@@ -8077,324 +8162,327 @@ var file_karasu_v1_api_proto_goTypes = []any{
 	(*SharedMethod)(nil),                 // 63: karasu.v1.SharedMethod
 	(*NoiseBudget)(nil),                  // 64: karasu.v1.NoiseBudget
 	(*ExactWorkload)(nil),                // 65: karasu.v1.ExactWorkload
-	nil,                                  // 66: karasu.v1.PresentScript.ReplacementsEntry
-	(*Sources_Contributor)(nil),          // 67: karasu.v1.Sources.Contributor
-	(*Sources_Omission)(nil),             // 68: karasu.v1.Sources.Omission
-	nil,                                  // 69: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	(*Argument)(nil),                     // 70: karasu.v1.Argument
-	(*ResourceMetrics)(nil),              // 71: karasu.v1.ResourceMetrics
-	(*RunDoubt)(nil),                     // 72: karasu.v1.RunDoubt
-	(*RunUse)(nil),                       // 73: karasu.v1.RunUse
-	(*WatchedFolder)(nil),                // 74: karasu.v1.WatchedFolder
-	(*Pricing)(nil),                      // 75: karasu.v1.Pricing
-	(Verdict)(0),                         // 76: karasu.v1.Verdict
-	(*JobModel)(nil),                     // 77: karasu.v1.JobModel
-	(*Scaling)(nil),                      // 78: karasu.v1.Scaling
-	(*Doubt)(nil),                        // 79: karasu.v1.Doubt
-	(*ProductionSize)(nil),               // 80: karasu.v1.ProductionSize
-	(*RequestAdvice)(nil),                // 81: karasu.v1.RequestAdvice
-	(*ForecastComparison)(nil),           // 82: karasu.v1.ForecastComparison
-	(*JobAnalysis)(nil),                  // 83: karasu.v1.JobAnalysis
-	(*Backtest)(nil),                     // 84: karasu.v1.Backtest
-	(*RuledOut)(nil),                     // 85: karasu.v1.RuledOut
-	(*PeerEffect)(nil),                   // 86: karasu.v1.PeerEffect
-	(*JobGoal)(nil),                      // 87: karasu.v1.JobGoal
-	(*Refusal)(nil),                      // 88: karasu.v1.Refusal
-	(*Record)(nil),                       // 89: karasu.v1.Record
-	(*RunSummary)(nil),                   // 90: karasu.v1.RunSummary
-	(*SupportModel)(nil),                 // 91: karasu.v1.SupportModel
-	(*RuntimeModel)(nil),                 // 92: karasu.v1.RuntimeModel
-	(*RuntimeExtent)(nil),                // 93: karasu.v1.RuntimeExtent
-	(*StageModel)(nil),                   // 94: karasu.v1.StageModel
-	(*StageExtent)(nil),                  // 95: karasu.v1.StageExtent
-	(*Throughput)(nil),                   // 96: karasu.v1.Throughput
-	(*Announcement)(nil),                 // 97: karasu.v1.Announcement
-	(*TrainingSpeeds)(nil),               // 98: karasu.v1.TrainingSpeeds
-	(*ImportExecutionsRequest)(nil),      // 99: karasu.v1.ImportExecutionsRequest
-	(*GetExecutionRequest)(nil),          // 100: karasu.v1.GetExecutionRequest
-	(*ListWorkloadsRequest)(nil),         // 101: karasu.v1.ListWorkloadsRequest
-	(*ApplyRulesRequest)(nil),            // 102: karasu.v1.ApplyRulesRequest
-	(*AttachMetricsRequest)(nil),         // 103: karasu.v1.AttachMetricsRequest
-	(*PredictRequest)(nil),               // 104: karasu.v1.PredictRequest
-	(*SweepRequest)(nil),                 // 105: karasu.v1.SweepRequest
-	(*AdviseCheckpointRequest)(nil),      // 106: karasu.v1.AdviseCheckpointRequest
-	(*CompareCheckpointsRequest)(nil),    // 107: karasu.v1.CompareCheckpointsRequest
-	(*SimulateCheckpointsRequest)(nil),   // 108: karasu.v1.SimulateCheckpointsRequest
-	(*FollowCheckpointRequest)(nil),      // 109: karasu.v1.FollowCheckpointRequest
-	(*PlanElasticJobRequest)(nil),        // 110: karasu.v1.PlanElasticJobRequest
-	(*AmendElasticJobRequest)(nil),       // 111: karasu.v1.AmendElasticJobRequest
-	(*GetElasticJobRequest)(nil),         // 112: karasu.v1.GetElasticJobRequest
-	(*ListElasticJobsRequest)(nil),       // 113: karasu.v1.ListElasticJobsRequest
-	(*ReportElasticRequest)(nil),         // 114: karasu.v1.ReportElasticRequest
-	(*FinishElasticJobRequest)(nil),      // 115: karasu.v1.FinishElasticJobRequest
-	(*ResetPeersRequest)(nil),            // 116: karasu.v1.ResetPeersRequest
-	(*DiagnoseRequest)(nil),              // 117: karasu.v1.DiagnoseRequest
-	(*ListMembersRequest)(nil),           // 118: karasu.v1.ListMembersRequest
-	(*ChangeMembersRequest)(nil),         // 119: karasu.v1.ChangeMembersRequest
-	(*AnnounceOrganisationRequest)(nil),  // 120: karasu.v1.AnnounceOrganisationRequest
-	(*ReloadDelegationRequest)(nil),      // 121: karasu.v1.ReloadDelegationRequest
-	(*RetractShareRequest)(nil),          // 122: karasu.v1.RetractShareRequest
-	(*ListAuditRequest)(nil),             // 123: karasu.v1.ListAuditRequest
-	(*ListRecordsRequest)(nil),           // 124: karasu.v1.ListRecordsRequest
-	(*GetRecordRequest)(nil),             // 125: karasu.v1.GetRecordRequest
-	(*BackupRequest)(nil),                // 126: karasu.v1.BackupRequest
-	(*ImportExecutionsResponse)(nil),     // 127: karasu.v1.ImportExecutionsResponse
-	(*GetExecutionResponse)(nil),         // 128: karasu.v1.GetExecutionResponse
-	(*ListWorkloadsResponse)(nil),        // 129: karasu.v1.ListWorkloadsResponse
-	(*ApplyRulesResponse)(nil),           // 130: karasu.v1.ApplyRulesResponse
-	(*AttachMetricsResponse)(nil),        // 131: karasu.v1.AttachMetricsResponse
-	(*PredictResponse)(nil),              // 132: karasu.v1.PredictResponse
-	(*SweepResponse)(nil),                // 133: karasu.v1.SweepResponse
-	(*AdviseCheckpointResponse)(nil),     // 134: karasu.v1.AdviseCheckpointResponse
-	(*CompareCheckpointsResponse)(nil),   // 135: karasu.v1.CompareCheckpointsResponse
-	(*SimulateCheckpointsResponse)(nil),  // 136: karasu.v1.SimulateCheckpointsResponse
-	(*FollowCheckpointResponse)(nil),     // 137: karasu.v1.FollowCheckpointResponse
-	(*PlanElasticJobResponse)(nil),       // 138: karasu.v1.PlanElasticJobResponse
-	(*AmendElasticJobResponse)(nil),      // 139: karasu.v1.AmendElasticJobResponse
-	(*GetElasticJobResponse)(nil),        // 140: karasu.v1.GetElasticJobResponse
-	(*ListElasticJobsResponse)(nil),      // 141: karasu.v1.ListElasticJobsResponse
-	(*ReportElasticResponse)(nil),        // 142: karasu.v1.ReportElasticResponse
-	(*FinishElasticJobResponse)(nil),     // 143: karasu.v1.FinishElasticJobResponse
-	(*ResetPeersResponse)(nil),           // 144: karasu.v1.ResetPeersResponse
-	(*DiagnoseResponse)(nil),             // 145: karasu.v1.DiagnoseResponse
-	(*ListMembersResponse)(nil),          // 146: karasu.v1.ListMembersResponse
-	(*ChangeMembersResponse)(nil),        // 147: karasu.v1.ChangeMembersResponse
-	(*AnnounceOrganisationResponse)(nil), // 148: karasu.v1.AnnounceOrganisationResponse
-	(*ReloadDelegationResponse)(nil),     // 149: karasu.v1.ReloadDelegationResponse
-	(*RetractShareResponse)(nil),         // 150: karasu.v1.RetractShareResponse
-	(*ListAuditResponse)(nil),            // 151: karasu.v1.ListAuditResponse
-	(*ListRecordsResponse)(nil),          // 152: karasu.v1.ListRecordsResponse
-	(*GetRecordResponse)(nil),            // 153: karasu.v1.GetRecordResponse
-	(*BackupResponse)(nil),               // 154: karasu.v1.BackupResponse
+	nil,                                  // 66: karasu.v1.ImportRunsResponse.JoinedNamesEntry
+	nil,                                  // 67: karasu.v1.PresentScript.ReplacementsEntry
+	(*Sources_Contributor)(nil),          // 68: karasu.v1.Sources.Contributor
+	(*Sources_Omission)(nil),             // 69: karasu.v1.Sources.Omission
+	nil,                                  // 70: karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	(*Argument)(nil),                     // 71: karasu.v1.Argument
+	(*ResourceMetrics)(nil),              // 72: karasu.v1.ResourceMetrics
+	(*RunDoubt)(nil),                     // 73: karasu.v1.RunDoubt
+	(*RunUse)(nil),                       // 74: karasu.v1.RunUse
+	(*WatchedFolder)(nil),                // 75: karasu.v1.WatchedFolder
+	(*Pricing)(nil),                      // 76: karasu.v1.Pricing
+	(Verdict)(0),                         // 77: karasu.v1.Verdict
+	(*JobModel)(nil),                     // 78: karasu.v1.JobModel
+	(*Scaling)(nil),                      // 79: karasu.v1.Scaling
+	(*Doubt)(nil),                        // 80: karasu.v1.Doubt
+	(*ProductionSize)(nil),               // 81: karasu.v1.ProductionSize
+	(*RequestAdvice)(nil),                // 82: karasu.v1.RequestAdvice
+	(*ForecastComparison)(nil),           // 83: karasu.v1.ForecastComparison
+	(*JobAnalysis)(nil),                  // 84: karasu.v1.JobAnalysis
+	(*Backtest)(nil),                     // 85: karasu.v1.Backtest
+	(*RuledOut)(nil),                     // 86: karasu.v1.RuledOut
+	(*PeerEffect)(nil),                   // 87: karasu.v1.PeerEffect
+	(*JobGoal)(nil),                      // 88: karasu.v1.JobGoal
+	(*Refusal)(nil),                      // 89: karasu.v1.Refusal
+	(*Record)(nil),                       // 90: karasu.v1.Record
+	(*RunSummary)(nil),                   // 91: karasu.v1.RunSummary
+	(*SupportModel)(nil),                 // 92: karasu.v1.SupportModel
+	(*RuntimeModel)(nil),                 // 93: karasu.v1.RuntimeModel
+	(*RuntimeExtent)(nil),                // 94: karasu.v1.RuntimeExtent
+	(*StageModel)(nil),                   // 95: karasu.v1.StageModel
+	(*StageExtent)(nil),                  // 96: karasu.v1.StageExtent
+	(*Throughput)(nil),                   // 97: karasu.v1.Throughput
+	(*Announcement)(nil),                 // 98: karasu.v1.Announcement
+	(*TrainingSpeeds)(nil),               // 99: karasu.v1.TrainingSpeeds
+	(*ImportExecutionsRequest)(nil),      // 100: karasu.v1.ImportExecutionsRequest
+	(*GetExecutionRequest)(nil),          // 101: karasu.v1.GetExecutionRequest
+	(*ListWorkloadsRequest)(nil),         // 102: karasu.v1.ListWorkloadsRequest
+	(*ApplyRulesRequest)(nil),            // 103: karasu.v1.ApplyRulesRequest
+	(*AttachMetricsRequest)(nil),         // 104: karasu.v1.AttachMetricsRequest
+	(*PredictRequest)(nil),               // 105: karasu.v1.PredictRequest
+	(*SweepRequest)(nil),                 // 106: karasu.v1.SweepRequest
+	(*AdviseCheckpointRequest)(nil),      // 107: karasu.v1.AdviseCheckpointRequest
+	(*CompareCheckpointsRequest)(nil),    // 108: karasu.v1.CompareCheckpointsRequest
+	(*SimulateCheckpointsRequest)(nil),   // 109: karasu.v1.SimulateCheckpointsRequest
+	(*FollowCheckpointRequest)(nil),      // 110: karasu.v1.FollowCheckpointRequest
+	(*PlanElasticJobRequest)(nil),        // 111: karasu.v1.PlanElasticJobRequest
+	(*AmendElasticJobRequest)(nil),       // 112: karasu.v1.AmendElasticJobRequest
+	(*GetElasticJobRequest)(nil),         // 113: karasu.v1.GetElasticJobRequest
+	(*ListElasticJobsRequest)(nil),       // 114: karasu.v1.ListElasticJobsRequest
+	(*ReportElasticRequest)(nil),         // 115: karasu.v1.ReportElasticRequest
+	(*FinishElasticJobRequest)(nil),      // 116: karasu.v1.FinishElasticJobRequest
+	(*ResetPeersRequest)(nil),            // 117: karasu.v1.ResetPeersRequest
+	(*DiagnoseRequest)(nil),              // 118: karasu.v1.DiagnoseRequest
+	(*ListMembersRequest)(nil),           // 119: karasu.v1.ListMembersRequest
+	(*ChangeMembersRequest)(nil),         // 120: karasu.v1.ChangeMembersRequest
+	(*AnnounceOrganisationRequest)(nil),  // 121: karasu.v1.AnnounceOrganisationRequest
+	(*ReloadDelegationRequest)(nil),      // 122: karasu.v1.ReloadDelegationRequest
+	(*RetractShareRequest)(nil),          // 123: karasu.v1.RetractShareRequest
+	(*ListAuditRequest)(nil),             // 124: karasu.v1.ListAuditRequest
+	(*ListRecordsRequest)(nil),           // 125: karasu.v1.ListRecordsRequest
+	(*GetRecordRequest)(nil),             // 126: karasu.v1.GetRecordRequest
+	(*BackupRequest)(nil),                // 127: karasu.v1.BackupRequest
+	(*ImportExecutionsResponse)(nil),     // 128: karasu.v1.ImportExecutionsResponse
+	(*GetExecutionResponse)(nil),         // 129: karasu.v1.GetExecutionResponse
+	(*ListWorkloadsResponse)(nil),        // 130: karasu.v1.ListWorkloadsResponse
+	(*ApplyRulesResponse)(nil),           // 131: karasu.v1.ApplyRulesResponse
+	(*AttachMetricsResponse)(nil),        // 132: karasu.v1.AttachMetricsResponse
+	(*PredictResponse)(nil),              // 133: karasu.v1.PredictResponse
+	(*SweepResponse)(nil),                // 134: karasu.v1.SweepResponse
+	(*AdviseCheckpointResponse)(nil),     // 135: karasu.v1.AdviseCheckpointResponse
+	(*CompareCheckpointsResponse)(nil),   // 136: karasu.v1.CompareCheckpointsResponse
+	(*SimulateCheckpointsResponse)(nil),  // 137: karasu.v1.SimulateCheckpointsResponse
+	(*FollowCheckpointResponse)(nil),     // 138: karasu.v1.FollowCheckpointResponse
+	(*PlanElasticJobResponse)(nil),       // 139: karasu.v1.PlanElasticJobResponse
+	(*AmendElasticJobResponse)(nil),      // 140: karasu.v1.AmendElasticJobResponse
+	(*GetElasticJobResponse)(nil),        // 141: karasu.v1.GetElasticJobResponse
+	(*ListElasticJobsResponse)(nil),      // 142: karasu.v1.ListElasticJobsResponse
+	(*ReportElasticResponse)(nil),        // 143: karasu.v1.ReportElasticResponse
+	(*FinishElasticJobResponse)(nil),     // 144: karasu.v1.FinishElasticJobResponse
+	(*ResetPeersResponse)(nil),           // 145: karasu.v1.ResetPeersResponse
+	(*DiagnoseResponse)(nil),             // 146: karasu.v1.DiagnoseResponse
+	(*ListMembersResponse)(nil),          // 147: karasu.v1.ListMembersResponse
+	(*ChangeMembersResponse)(nil),        // 148: karasu.v1.ChangeMembersResponse
+	(*AnnounceOrganisationResponse)(nil), // 149: karasu.v1.AnnounceOrganisationResponse
+	(*ReloadDelegationResponse)(nil),     // 150: karasu.v1.ReloadDelegationResponse
+	(*RetractShareResponse)(nil),         // 151: karasu.v1.RetractShareResponse
+	(*ListAuditResponse)(nil),            // 152: karasu.v1.ListAuditResponse
+	(*ListRecordsResponse)(nil),          // 153: karasu.v1.ListRecordsResponse
+	(*GetRecordResponse)(nil),            // 154: karasu.v1.GetRecordResponse
+	(*BackupResponse)(nil),               // 155: karasu.v1.BackupResponse
 }
 var file_karasu_v1_api_proto_depIdxs = []int32{
-	70,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
+	71,  // 0: karasu.v1.Workload.arguments:type_name -> karasu.v1.Argument
 	6,   // 1: karasu.v1.Run.workload:type_name -> karasu.v1.Workload
 	7,   // 2: karasu.v1.Run.configuration:type_name -> karasu.v1.Configuration
 	0,   // 3: karasu.v1.Run.outcome:type_name -> karasu.v1.Outcome
-	71,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
+	72,  // 4: karasu.v1.Run.metrics:type_name -> karasu.v1.ResourceMetrics
 	11,  // 5: karasu.v1.Run.billing:type_name -> karasu.v1.RunBilling
-	72,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
+	73,  // 6: karasu.v1.Run.doubts:type_name -> karasu.v1.RunDoubt
 	1,   // 7: karasu.v1.Run.timing:type_name -> karasu.v1.Timing
 	9,   // 8: karasu.v1.Run.allocation:type_name -> karasu.v1.RunAllocation
-	73,  // 9: karasu.v1.Run.use:type_name -> karasu.v1.RunUse
+	74,  // 9: karasu.v1.Run.use:type_name -> karasu.v1.RunUse
 	2,   // 10: karasu.v1.RunAllocation.steps:type_name -> karasu.v1.StepEnding
-	74,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
+	75,  // 11: karasu.v1.StatusResponse.watched:type_name -> karasu.v1.WatchedFolder
 	8,   // 12: karasu.v1.ImportRunsRequest.runs:type_name -> karasu.v1.Run
 	10,  // 13: karasu.v1.ImportRunsRequest.interrupted:type_name -> karasu.v1.InterruptedAttempt
 	15,  // 14: karasu.v1.ImportRunsRequest.table:type_name -> karasu.v1.ImportedTable
 	17,  // 15: karasu.v1.ImportRunsResponse.corrections:type_name -> karasu.v1.RunCorrection
-	8,   // 16: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
-	8,   // 17: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
-	8,   // 18: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
-	6,   // 19: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
-	7,   // 20: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
-	75,  // 21: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
-	7,   // 22: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
-	76,  // 23: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
-	23,  // 24: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
-	24,  // 25: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
-	23,  // 26: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
-	23,  // 27: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
-	23,  // 28: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
-	8,   // 29: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
-	22,  // 30: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
-	26,  // 31: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
-	23,  // 32: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
-	24,  // 33: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
-	25,  // 34: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
-	26,  // 35: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
-	7,   // 36: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
-	77,  // 37: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
-	23,  // 38: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
-	78,  // 39: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
-	29,  // 40: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
-	30,  // 41: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
-	23,  // 42: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
-	79,  // 43: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
-	31,  // 44: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
-	48,  // 45: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
-	80,  // 46: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
-	81,  // 47: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
-	28,  // 48: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 49: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	7,   // 50: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
-	82,  // 51: karasu.v1.SearchState.forecast_comparison:type_name -> karasu.v1.ForecastComparison
-	3,   // 52: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
-	7,   // 53: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
-	7,   // 54: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
-	7,   // 55: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
-	7,   // 56: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
-	7,   // 57: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
-	22,  // 58: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
-	8,   // 59: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
-	7,   // 60: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
-	27,  // 61: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
-	7,   // 62: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
-	25,  // 63: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
-	7,   // 64: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
-	0,   // 65: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
-	72,  // 66: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
-	1,   // 67: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
-	73,  // 68: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
-	27,  // 69: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
-	23,  // 70: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
-	27,  // 71: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
-	8,   // 72: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
-	47,  // 73: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
-	27,  // 74: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
-	27,  // 75: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
-	22,  // 76: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
-	7,   // 77: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
-	47,  // 78: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
-	7,   // 79: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
-	7,   // 80: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
-	66,  // 81: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
-	4,   // 82: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
-	23,  // 83: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
-	23,  // 84: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
-	5,   // 85: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
-	7,   // 86: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
-	48,  // 87: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
-	23,  // 88: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
-	24,  // 89: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
-	23,  // 90: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
-	23,  // 91: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
-	25,  // 92: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
-	83,  // 93: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
-	77,  // 94: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
-	7,   // 95: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
-	23,  // 96: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
-	84,  // 97: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
-	85,  // 98: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
-	23,  // 99: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
-	86,  // 100: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
-	50,  // 101: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
-	23,  // 102: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
-	78,  // 103: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
-	87,  // 104: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
-	79,  // 105: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
-	23,  // 106: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
-	80,  // 107: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
-	28,  // 108: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
-	7,   // 109: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
-	82,  // 110: karasu.v1.RecommendResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
-	67,  // 111: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
-	68,  // 112: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
-	88,  // 113: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
-	52,  // 114: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
-	55,  // 115: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
-	82,  // 116: karasu.v1.ListTopicsResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
-	89,  // 117: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
-	90,  // 118: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
-	91,  // 119: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
-	92,  // 120: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
-	93,  // 121: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
-	94,  // 122: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
-	95,  // 123: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
-	96,  // 124: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
-	97,  // 125: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
-	98,  // 126: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
-	59,  // 127: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
-	60,  // 128: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
-	58,  // 129: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
-	59,  // 130: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
-	69,  // 131: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
-	64,  // 132: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
-	63,  // 133: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
-	62,  // 134: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
-	65,  // 135: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
-	12,  // 136: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
-	14,  // 137: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
-	18,  // 138: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
-	20,  // 139: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
-	99,  // 140: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
-	100, // 141: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
-	101, // 142: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
-	102, // 143: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
-	103, // 144: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
-	32,  // 145: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
-	34,  // 146: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
-	36,  // 147: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
-	38,  // 148: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
-	40,  // 149: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
-	42,  // 150: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
-	44,  // 151: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
-	46,  // 152: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
-	104, // 153: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
-	105, // 154: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
-	106, // 155: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
-	107, // 156: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
-	108, // 157: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
-	109, // 158: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
-	110, // 159: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
-	111, // 160: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
-	112, // 161: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
-	113, // 162: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
-	114, // 163: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
-	115, // 164: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
-	51,  // 165: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
-	116, // 166: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
-	117, // 167: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
-	54,  // 168: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
-	118, // 169: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
-	119, // 170: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
-	120, // 171: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
-	121, // 172: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
-	122, // 173: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
-	57,  // 174: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
-	123, // 175: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
-	124, // 176: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
-	125, // 177: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
-	126, // 178: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
-	13,  // 179: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
-	16,  // 180: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
-	19,  // 181: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
-	21,  // 182: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
-	127, // 183: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
-	128, // 184: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
-	129, // 185: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
-	130, // 186: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
-	131, // 187: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
-	33,  // 188: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
-	35,  // 189: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
-	37,  // 190: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
-	39,  // 191: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
-	41,  // 192: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
-	43,  // 193: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
-	45,  // 194: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
-	49,  // 195: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
-	132, // 196: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
-	133, // 197: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
-	134, // 198: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
-	135, // 199: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
-	136, // 200: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
-	137, // 201: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
-	138, // 202: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
-	139, // 203: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
-	140, // 204: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
-	141, // 205: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
-	142, // 206: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
-	143, // 207: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
-	53,  // 208: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
-	144, // 209: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
-	145, // 210: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
-	56,  // 211: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
-	146, // 212: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
-	147, // 213: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
-	148, // 214: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
-	149, // 215: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
-	150, // 216: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
-	61,  // 217: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
-	151, // 218: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
-	152, // 219: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
-	153, // 220: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
-	154, // 221: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
-	179, // [179:222] is the sub-list for method output_type
-	136, // [136:179] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	136, // [136:136] is the sub-list for extension extendee
-	0,   // [0:136] is the sub-list for field type_name
+	66,  // 16: karasu.v1.ImportRunsResponse.joined_names:type_name -> karasu.v1.ImportRunsResponse.JoinedNamesEntry
+	8,   // 17: karasu.v1.RunCorrection.stored:type_name -> karasu.v1.Run
+	8,   // 18: karasu.v1.RunCorrection.imported:type_name -> karasu.v1.Run
+	8,   // 19: karasu.v1.ListRunsResponse.runs:type_name -> karasu.v1.Run
+	6,   // 20: karasu.v1.SearchSettings.workload:type_name -> karasu.v1.Workload
+	7,   // 21: karasu.v1.SearchSettings.configurations:type_name -> karasu.v1.Configuration
+	76,  // 22: karasu.v1.SearchSettings.pricing:type_name -> karasu.v1.Pricing
+	7,   // 23: karasu.v1.Prediction.configuration:type_name -> karasu.v1.Configuration
+	77,  // 24: karasu.v1.Weight.verdict:type_name -> karasu.v1.Verdict
+	23,  // 25: karasu.v1.Suggestion.prediction:type_name -> karasu.v1.Prediction
+	24,  // 26: karasu.v1.Suggestion.weights:type_name -> karasu.v1.Weight
+	23,  // 27: karasu.v1.Suggestion.runner_up:type_name -> karasu.v1.Prediction
+	23,  // 28: karasu.v1.Suggestion.without_others:type_name -> karasu.v1.Prediction
+	23,  // 29: karasu.v1.Suggestion.job_forecast:type_name -> karasu.v1.Prediction
+	8,   // 30: karasu.v1.SearchStep.run:type_name -> karasu.v1.Run
+	22,  // 31: karasu.v1.SearchState.settings:type_name -> karasu.v1.SearchSettings
+	26,  // 32: karasu.v1.SearchState.steps:type_name -> karasu.v1.SearchStep
+	23,  // 33: karasu.v1.SearchState.incumbent:type_name -> karasu.v1.Prediction
+	24,  // 34: karasu.v1.SearchState.weights:type_name -> karasu.v1.Weight
+	25,  // 35: karasu.v1.SearchState.next:type_name -> karasu.v1.Suggestion
+	26,  // 36: karasu.v1.SearchState.front:type_name -> karasu.v1.SearchStep
+	7,   // 37: karasu.v1.SearchState.claims:type_name -> karasu.v1.Configuration
+	78,  // 38: karasu.v1.SearchState.job_model:type_name -> karasu.v1.JobModel
+	23,  // 39: karasu.v1.SearchState.safe:type_name -> karasu.v1.Prediction
+	79,  // 40: karasu.v1.SearchState.scaling:type_name -> karasu.v1.Scaling
+	29,  // 41: karasu.v1.SearchState.warm_start:type_name -> karasu.v1.WarmStart
+	30,  // 42: karasu.v1.SearchState.spending:type_name -> karasu.v1.TrialSpending
+	23,  // 43: karasu.v1.SearchState.forecasts:type_name -> karasu.v1.Prediction
+	80,  // 44: karasu.v1.SearchState.doubts:type_name -> karasu.v1.Doubt
+	31,  // 45: karasu.v1.SearchState.check:type_name -> karasu.v1.WorkCheck
+	48,  // 46: karasu.v1.SearchState.answer:type_name -> karasu.v1.Answer
+	81,  // 47: karasu.v1.SearchState.production:type_name -> karasu.v1.ProductionSize
+	82,  // 48: karasu.v1.SearchState.request:type_name -> karasu.v1.RequestAdvice
+	28,  // 49: karasu.v1.SearchState.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 50: karasu.v1.SearchState.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	7,   // 51: karasu.v1.SearchState.uncompared_baseline:type_name -> karasu.v1.Configuration
+	83,  // 52: karasu.v1.SearchState.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	3,   // 53: karasu.v1.CloseCall.kind:type_name -> karasu.v1.CloseCallKind
+	7,   // 54: karasu.v1.CloseCall.configuration:type_name -> karasu.v1.Configuration
+	7,   // 55: karasu.v1.CloseCall.to_repeat:type_name -> karasu.v1.Configuration
+	7,   // 56: karasu.v1.CloseCall.rival:type_name -> karasu.v1.Configuration
+	7,   // 57: karasu.v1.WarmStart.first:type_name -> karasu.v1.Configuration
+	7,   // 58: karasu.v1.WarmStart.alone:type_name -> karasu.v1.Configuration
+	22,  // 59: karasu.v1.StartSearchRequest.settings:type_name -> karasu.v1.SearchSettings
+	8,   // 60: karasu.v1.StartSearchRequest.replaced_trials:type_name -> karasu.v1.Run
+	7,   // 61: karasu.v1.StartSearchRequest.baseline:type_name -> karasu.v1.Configuration
+	27,  // 62: karasu.v1.StartSearchResponse.state:type_name -> karasu.v1.SearchState
+	7,   // 63: karasu.v1.NextConfigurationRequest.unavailable:type_name -> karasu.v1.Configuration
+	25,  // 64: karasu.v1.NextConfigurationResponse.suggestion:type_name -> karasu.v1.Suggestion
+	7,   // 65: karasu.v1.ReportRunRequest.configuration:type_name -> karasu.v1.Configuration
+	0,   // 66: karasu.v1.ReportRunRequest.outcome:type_name -> karasu.v1.Outcome
+	73,  // 67: karasu.v1.ReportRunRequest.doubts:type_name -> karasu.v1.RunDoubt
+	1,   // 68: karasu.v1.ReportRunRequest.timing:type_name -> karasu.v1.Timing
+	74,  // 69: karasu.v1.ReportRunRequest.use:type_name -> karasu.v1.RunUse
+	27,  // 70: karasu.v1.ReportRunResponse.state:type_name -> karasu.v1.SearchState
+	23,  // 71: karasu.v1.ReportRunResponse.expected:type_name -> karasu.v1.Prediction
+	27,  // 72: karasu.v1.UndoReportResponse.state:type_name -> karasu.v1.SearchState
+	8,   // 73: karasu.v1.UndoReportResponse.run:type_name -> karasu.v1.Run
+	47,  // 74: karasu.v1.GetSearchRequest.script:type_name -> karasu.v1.PresentScript
+	27,  // 75: karasu.v1.GetSearchResponse.state:type_name -> karasu.v1.SearchState
+	27,  // 76: karasu.v1.ListSearchesResponse.searches:type_name -> karasu.v1.SearchState
+	22,  // 77: karasu.v1.RecommendRequest.settings:type_name -> karasu.v1.SearchSettings
+	7,   // 78: karasu.v1.RecommendRequest.current:type_name -> karasu.v1.Configuration
+	47,  // 79: karasu.v1.RecommendRequest.script:type_name -> karasu.v1.PresentScript
+	7,   // 80: karasu.v1.PresentScript.size:type_name -> karasu.v1.Configuration
+	7,   // 81: karasu.v1.PresentScript.departed_size:type_name -> karasu.v1.Configuration
+	67,  // 82: karasu.v1.PresentScript.replacements:type_name -> karasu.v1.PresentScript.ReplacementsEntry
+	4,   // 83: karasu.v1.Answer.action:type_name -> karasu.v1.AnswerAction
+	23,  // 84: karasu.v1.Answer.prediction:type_name -> karasu.v1.Prediction
+	23,  // 85: karasu.v1.Answer.fixed:type_name -> karasu.v1.Prediction
+	5,   // 86: karasu.v1.Answer.reason:type_name -> karasu.v1.AnswerReason
+	7,   // 87: karasu.v1.Answer.suggested:type_name -> karasu.v1.Configuration
+	48,  // 88: karasu.v1.RecommendResponse.answer:type_name -> karasu.v1.Answer
+	23,  // 89: karasu.v1.RecommendResponse.predictions:type_name -> karasu.v1.Prediction
+	24,  // 90: karasu.v1.RecommendResponse.weights:type_name -> karasu.v1.Weight
+	23,  // 91: karasu.v1.RecommendResponse.current:type_name -> karasu.v1.Prediction
+	23,  // 92: karasu.v1.RecommendResponse.without_others:type_name -> karasu.v1.Prediction
+	25,  // 93: karasu.v1.RecommendResponse.next:type_name -> karasu.v1.Suggestion
+	84,  // 94: karasu.v1.RecommendResponse.analysis:type_name -> karasu.v1.JobAnalysis
+	78,  // 95: karasu.v1.RecommendResponse.job_model:type_name -> karasu.v1.JobModel
+	7,   // 96: karasu.v1.RecommendResponse.tried:type_name -> karasu.v1.Configuration
+	23,  // 97: karasu.v1.RecommendResponse.latest:type_name -> karasu.v1.Prediction
+	85,  // 98: karasu.v1.RecommendResponse.backtest:type_name -> karasu.v1.Backtest
+	86,  // 99: karasu.v1.RecommendResponse.ruled_out:type_name -> karasu.v1.RuledOut
+	23,  // 100: karasu.v1.RecommendResponse.front:type_name -> karasu.v1.Prediction
+	87,  // 101: karasu.v1.RecommendResponse.peers:type_name -> karasu.v1.PeerEffect
+	50,  // 102: karasu.v1.RecommendResponse.sources:type_name -> karasu.v1.Sources
+	23,  // 103: karasu.v1.RecommendResponse.safe:type_name -> karasu.v1.Prediction
+	79,  // 104: karasu.v1.RecommendResponse.scaling:type_name -> karasu.v1.Scaling
+	88,  // 105: karasu.v1.RecommendResponse.goal:type_name -> karasu.v1.JobGoal
+	80,  // 106: karasu.v1.RecommendResponse.doubts:type_name -> karasu.v1.Doubt
+	23,  // 107: karasu.v1.RecommendResponse.suggested:type_name -> karasu.v1.Prediction
+	81,  // 108: karasu.v1.RecommendResponse.production:type_name -> karasu.v1.ProductionSize
+	28,  // 109: karasu.v1.RecommendResponse.close_call:type_name -> karasu.v1.CloseCall
+	7,   // 110: karasu.v1.RecommendResponse.unmeasured_neighbours:type_name -> karasu.v1.Configuration
+	82,  // 111: karasu.v1.RecommendResponse.request:type_name -> karasu.v1.RequestAdvice
+	83,  // 112: karasu.v1.RecommendResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	68,  // 113: karasu.v1.Sources.contributors:type_name -> karasu.v1.Sources.Contributor
+	69,  // 114: karasu.v1.Sources.omitted:type_name -> karasu.v1.Sources.Omission
+	89,  // 115: karasu.v1.Peer.refusals:type_name -> karasu.v1.Refusal
+	52,  // 116: karasu.v1.ListPeersResponse.peers:type_name -> karasu.v1.Peer
+	55,  // 117: karasu.v1.ListTopicsResponse.topics:type_name -> karasu.v1.Topic
+	83,  // 118: karasu.v1.ListTopicsResponse.forecast_comparison:type_name -> karasu.v1.ForecastComparison
+	90,  // 119: karasu.v1.PreviewedRecord.record:type_name -> karasu.v1.Record
+	91,  // 120: karasu.v1.PreviewedRecord.summary:type_name -> karasu.v1.RunSummary
+	92,  // 121: karasu.v1.PreviewedRecord.model:type_name -> karasu.v1.SupportModel
+	93,  // 122: karasu.v1.PreviewedRecord.runtime:type_name -> karasu.v1.RuntimeModel
+	94,  // 123: karasu.v1.PreviewedRecord.runtime_extent:type_name -> karasu.v1.RuntimeExtent
+	95,  // 124: karasu.v1.PreviewedRecord.stage:type_name -> karasu.v1.StageModel
+	96,  // 125: karasu.v1.PreviewedRecord.stage_extent:type_name -> karasu.v1.StageExtent
+	97,  // 126: karasu.v1.PreviewedRecord.throughput:type_name -> karasu.v1.Throughput
+	98,  // 127: karasu.v1.PreviewedRecord.announcement:type_name -> karasu.v1.Announcement
+	99,  // 128: karasu.v1.PreviewedRecord.training_speeds:type_name -> karasu.v1.TrainingSpeeds
+	59,  // 129: karasu.v1.PreviewShareResponse.records:type_name -> karasu.v1.PreviewedRecord
+	60,  // 130: karasu.v1.PreviewShareResponse.withheld:type_name -> karasu.v1.WithheldWorkload
+	58,  // 131: karasu.v1.PreviewShareResponse.policy:type_name -> karasu.v1.SharePolicy
+	59,  // 132: karasu.v1.PreviewShareResponse.other_records:type_name -> karasu.v1.PreviewedRecord
+	70,  // 133: karasu.v1.PreviewShareResponse.private_job_names:type_name -> karasu.v1.PreviewShareResponse.PrivateJobNamesEntry
+	64,  // 134: karasu.v1.PreviewShareResponse.noise_budget:type_name -> karasu.v1.NoiseBudget
+	63,  // 135: karasu.v1.PreviewShareResponse.methods:type_name -> karasu.v1.SharedMethod
+	62,  // 136: karasu.v1.PreviewShareResponse.omitted_sizes:type_name -> karasu.v1.OmittedSize
+	65,  // 137: karasu.v1.NoiseBudget.published_exactly:type_name -> karasu.v1.ExactWorkload
+	12,  // 138: karasu.v1.KarasuService.Status:input_type -> karasu.v1.StatusRequest
+	14,  // 139: karasu.v1.KarasuService.ImportRuns:input_type -> karasu.v1.ImportRunsRequest
+	18,  // 140: karasu.v1.KarasuService.ListRuns:input_type -> karasu.v1.ListRunsRequest
+	20,  // 141: karasu.v1.KarasuService.DeleteRuns:input_type -> karasu.v1.DeleteRunsRequest
+	100, // 142: karasu.v1.KarasuService.ImportExecutions:input_type -> karasu.v1.ImportExecutionsRequest
+	101, // 143: karasu.v1.KarasuService.GetExecution:input_type -> karasu.v1.GetExecutionRequest
+	102, // 144: karasu.v1.KarasuService.ListWorkloads:input_type -> karasu.v1.ListWorkloadsRequest
+	103, // 145: karasu.v1.KarasuService.ApplyRules:input_type -> karasu.v1.ApplyRulesRequest
+	104, // 146: karasu.v1.KarasuService.AttachMetrics:input_type -> karasu.v1.AttachMetricsRequest
+	32,  // 147: karasu.v1.KarasuService.StartSearch:input_type -> karasu.v1.StartSearchRequest
+	34,  // 148: karasu.v1.KarasuService.NextConfiguration:input_type -> karasu.v1.NextConfigurationRequest
+	36,  // 149: karasu.v1.KarasuService.ReportRun:input_type -> karasu.v1.ReportRunRequest
+	38,  // 150: karasu.v1.KarasuService.UndoReport:input_type -> karasu.v1.UndoReportRequest
+	40,  // 151: karasu.v1.KarasuService.GetSearch:input_type -> karasu.v1.GetSearchRequest
+	42,  // 152: karasu.v1.KarasuService.ListSearches:input_type -> karasu.v1.ListSearchesRequest
+	44,  // 153: karasu.v1.KarasuService.DeleteSearch:input_type -> karasu.v1.DeleteSearchRequest
+	46,  // 154: karasu.v1.KarasuService.Recommend:input_type -> karasu.v1.RecommendRequest
+	105, // 155: karasu.v1.KarasuService.Predict:input_type -> karasu.v1.PredictRequest
+	106, // 156: karasu.v1.KarasuService.Sweep:input_type -> karasu.v1.SweepRequest
+	107, // 157: karasu.v1.KarasuService.AdviseCheckpoint:input_type -> karasu.v1.AdviseCheckpointRequest
+	108, // 158: karasu.v1.KarasuService.CompareCheckpoints:input_type -> karasu.v1.CompareCheckpointsRequest
+	109, // 159: karasu.v1.KarasuService.SimulateCheckpoints:input_type -> karasu.v1.SimulateCheckpointsRequest
+	110, // 160: karasu.v1.KarasuService.FollowCheckpoint:input_type -> karasu.v1.FollowCheckpointRequest
+	111, // 161: karasu.v1.KarasuService.PlanElasticJob:input_type -> karasu.v1.PlanElasticJobRequest
+	112, // 162: karasu.v1.KarasuService.AmendElasticJob:input_type -> karasu.v1.AmendElasticJobRequest
+	113, // 163: karasu.v1.KarasuService.GetElasticJob:input_type -> karasu.v1.GetElasticJobRequest
+	114, // 164: karasu.v1.KarasuService.ListElasticJobs:input_type -> karasu.v1.ListElasticJobsRequest
+	115, // 165: karasu.v1.KarasuService.ReportElastic:input_type -> karasu.v1.ReportElasticRequest
+	116, // 166: karasu.v1.KarasuService.FinishElasticJob:input_type -> karasu.v1.FinishElasticJobRequest
+	51,  // 167: karasu.v1.KarasuService.ListPeers:input_type -> karasu.v1.ListPeersRequest
+	117, // 168: karasu.v1.KarasuService.ResetPeers:input_type -> karasu.v1.ResetPeersRequest
+	118, // 169: karasu.v1.KarasuService.Diagnose:input_type -> karasu.v1.DiagnoseRequest
+	54,  // 170: karasu.v1.KarasuService.ListTopics:input_type -> karasu.v1.ListTopicsRequest
+	119, // 171: karasu.v1.KarasuService.ListMembers:input_type -> karasu.v1.ListMembersRequest
+	120, // 172: karasu.v1.KarasuService.ChangeMembers:input_type -> karasu.v1.ChangeMembersRequest
+	121, // 173: karasu.v1.KarasuService.AnnounceOrganisation:input_type -> karasu.v1.AnnounceOrganisationRequest
+	122, // 174: karasu.v1.KarasuService.ReloadDelegation:input_type -> karasu.v1.ReloadDelegationRequest
+	123, // 175: karasu.v1.KarasuService.RetractShare:input_type -> karasu.v1.RetractShareRequest
+	57,  // 176: karasu.v1.KarasuService.PreviewShare:input_type -> karasu.v1.PreviewShareRequest
+	124, // 177: karasu.v1.KarasuService.ListAudit:input_type -> karasu.v1.ListAuditRequest
+	125, // 178: karasu.v1.KarasuService.ListRecords:input_type -> karasu.v1.ListRecordsRequest
+	126, // 179: karasu.v1.KarasuService.GetRecord:input_type -> karasu.v1.GetRecordRequest
+	127, // 180: karasu.v1.KarasuService.Backup:input_type -> karasu.v1.BackupRequest
+	13,  // 181: karasu.v1.KarasuService.Status:output_type -> karasu.v1.StatusResponse
+	16,  // 182: karasu.v1.KarasuService.ImportRuns:output_type -> karasu.v1.ImportRunsResponse
+	19,  // 183: karasu.v1.KarasuService.ListRuns:output_type -> karasu.v1.ListRunsResponse
+	21,  // 184: karasu.v1.KarasuService.DeleteRuns:output_type -> karasu.v1.DeleteRunsResponse
+	128, // 185: karasu.v1.KarasuService.ImportExecutions:output_type -> karasu.v1.ImportExecutionsResponse
+	129, // 186: karasu.v1.KarasuService.GetExecution:output_type -> karasu.v1.GetExecutionResponse
+	130, // 187: karasu.v1.KarasuService.ListWorkloads:output_type -> karasu.v1.ListWorkloadsResponse
+	131, // 188: karasu.v1.KarasuService.ApplyRules:output_type -> karasu.v1.ApplyRulesResponse
+	132, // 189: karasu.v1.KarasuService.AttachMetrics:output_type -> karasu.v1.AttachMetricsResponse
+	33,  // 190: karasu.v1.KarasuService.StartSearch:output_type -> karasu.v1.StartSearchResponse
+	35,  // 191: karasu.v1.KarasuService.NextConfiguration:output_type -> karasu.v1.NextConfigurationResponse
+	37,  // 192: karasu.v1.KarasuService.ReportRun:output_type -> karasu.v1.ReportRunResponse
+	39,  // 193: karasu.v1.KarasuService.UndoReport:output_type -> karasu.v1.UndoReportResponse
+	41,  // 194: karasu.v1.KarasuService.GetSearch:output_type -> karasu.v1.GetSearchResponse
+	43,  // 195: karasu.v1.KarasuService.ListSearches:output_type -> karasu.v1.ListSearchesResponse
+	45,  // 196: karasu.v1.KarasuService.DeleteSearch:output_type -> karasu.v1.DeleteSearchResponse
+	49,  // 197: karasu.v1.KarasuService.Recommend:output_type -> karasu.v1.RecommendResponse
+	133, // 198: karasu.v1.KarasuService.Predict:output_type -> karasu.v1.PredictResponse
+	134, // 199: karasu.v1.KarasuService.Sweep:output_type -> karasu.v1.SweepResponse
+	135, // 200: karasu.v1.KarasuService.AdviseCheckpoint:output_type -> karasu.v1.AdviseCheckpointResponse
+	136, // 201: karasu.v1.KarasuService.CompareCheckpoints:output_type -> karasu.v1.CompareCheckpointsResponse
+	137, // 202: karasu.v1.KarasuService.SimulateCheckpoints:output_type -> karasu.v1.SimulateCheckpointsResponse
+	138, // 203: karasu.v1.KarasuService.FollowCheckpoint:output_type -> karasu.v1.FollowCheckpointResponse
+	139, // 204: karasu.v1.KarasuService.PlanElasticJob:output_type -> karasu.v1.PlanElasticJobResponse
+	140, // 205: karasu.v1.KarasuService.AmendElasticJob:output_type -> karasu.v1.AmendElasticJobResponse
+	141, // 206: karasu.v1.KarasuService.GetElasticJob:output_type -> karasu.v1.GetElasticJobResponse
+	142, // 207: karasu.v1.KarasuService.ListElasticJobs:output_type -> karasu.v1.ListElasticJobsResponse
+	143, // 208: karasu.v1.KarasuService.ReportElastic:output_type -> karasu.v1.ReportElasticResponse
+	144, // 209: karasu.v1.KarasuService.FinishElasticJob:output_type -> karasu.v1.FinishElasticJobResponse
+	53,  // 210: karasu.v1.KarasuService.ListPeers:output_type -> karasu.v1.ListPeersResponse
+	145, // 211: karasu.v1.KarasuService.ResetPeers:output_type -> karasu.v1.ResetPeersResponse
+	146, // 212: karasu.v1.KarasuService.Diagnose:output_type -> karasu.v1.DiagnoseResponse
+	56,  // 213: karasu.v1.KarasuService.ListTopics:output_type -> karasu.v1.ListTopicsResponse
+	147, // 214: karasu.v1.KarasuService.ListMembers:output_type -> karasu.v1.ListMembersResponse
+	148, // 215: karasu.v1.KarasuService.ChangeMembers:output_type -> karasu.v1.ChangeMembersResponse
+	149, // 216: karasu.v1.KarasuService.AnnounceOrganisation:output_type -> karasu.v1.AnnounceOrganisationResponse
+	150, // 217: karasu.v1.KarasuService.ReloadDelegation:output_type -> karasu.v1.ReloadDelegationResponse
+	151, // 218: karasu.v1.KarasuService.RetractShare:output_type -> karasu.v1.RetractShareResponse
+	61,  // 219: karasu.v1.KarasuService.PreviewShare:output_type -> karasu.v1.PreviewShareResponse
+	152, // 220: karasu.v1.KarasuService.ListAudit:output_type -> karasu.v1.ListAuditResponse
+	153, // 221: karasu.v1.KarasuService.ListRecords:output_type -> karasu.v1.ListRecordsResponse
+	154, // 222: karasu.v1.KarasuService.GetRecord:output_type -> karasu.v1.GetRecordResponse
+	155, // 223: karasu.v1.KarasuService.Backup:output_type -> karasu.v1.BackupResponse
+	181, // [181:224] is the sub-list for method output_type
+	138, // [138:181] is the sub-list for method input_type
+	138, // [138:138] is the sub-list for extension type_name
+	138, // [138:138] is the sub-list for extension extendee
+	0,   // [0:138] is the sub-list for field type_name
 }
 
 func init() { file_karasu_v1_api_proto_init() }
@@ -8436,7 +8524,7 @@ func file_karasu_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_karasu_v1_api_proto_rawDesc), len(file_karasu_v1_api_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   64,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

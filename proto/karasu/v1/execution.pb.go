@@ -2857,7 +2857,9 @@ type ApplyRulesResponse struct {
 	Changed uint32 `protobuf:"varint,5,opt,name=changed,proto3" json:"changed,omitempty"`
 	Removed uint32 `protobuf:"varint,6,opt,name=removed,proto3" json:"removed,omitempty"`
 	// The jobs that now hold the runs of the job that was split.
-	SplitInto     []string `protobuf:"bytes,60,rep,name=split_into,json=splitInto,proto3" json:"split_into,omitempty"`
+	SplitInto []string `protobuf:"bytes,60,rep,name=split_into,json=splitInto,proto3" json:"split_into,omitempty"`
+	// The runs of dumps that have moved to another job.
+	MovedTasks    uint32 `protobuf:"varint,61,opt,name=moved_tasks,json=movedTasks,proto3" json:"moved_tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2939,6 +2941,13 @@ func (x *ApplyRulesResponse) GetSplitInto() []string {
 		return x.SplitInto
 	}
 	return nil
+}
+
+func (x *ApplyRulesResponse) GetMovedTasks() uint32 {
+	if x != nil {
+		return x.MovedTasks
+	}
+	return 0
 }
 
 // AttachMetrics adds utilisation to stored runs.
@@ -3662,7 +3671,7 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"suggestion\x18\x06 \x01(\tR\n" +
 	"suggestion\")\n" +
 	"\x11ApplyRulesRequest\x12\x14\n" +
-	"\x05split\x18< \x01(\tR\x05split\"\xc7\x01\n" +
+	"\x05split\x18< \x01(\tR\x05split\"\xe8\x01\n" +
 	"\x12ApplyRulesResponse\x12\x14\n" +
 	"\x05rules\x18\x01 \x01(\rR\x05rules\x12\x1e\n" +
 	"\n" +
@@ -3673,7 +3682,9 @@ const file_karasu_v1_execution_proto_rawDesc = "" +
 	"\achanged\x18\x05 \x01(\rR\achanged\x12\x18\n" +
 	"\aremoved\x18\x06 \x01(\rR\aremoved\x12\x1d\n" +
 	"\n" +
-	"split_into\x18< \x03(\tR\tsplitInto\"A\n" +
+	"split_into\x18< \x03(\tR\tsplitInto\x12\x1f\n" +
+	"\vmoved_tasks\x18= \x01(\rR\n" +
+	"movedTasks\"A\n" +
 	"\x14AttachMetricsRequest\x12)\n" +
 	"\x04runs\x18\x01 \x03(\v2\x15.karasu.v1.RunMetricsR\x04runs\"Y\n" +
 	"\n" +

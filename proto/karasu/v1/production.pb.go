@@ -212,7 +212,9 @@ type ResourceUsage struct {
 	Cpus       uint32  `protobuf:"varint,17,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	Tasks      uint32  `protobuf:"varint,18,opt,name=tasks,proto3" json:"tasks,omitempty"`
 	// Slurm's JobID, by which a row of its accounting is recognised.
-	JobId         string `protobuf:"bytes,19,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	JobId string `protobuf:"bytes,19,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
+	// The usage is that of a row of accounting, which does not show the script's options.
+	FromDump      bool `protobuf:"varint,20,opt,name=from_dump,json=fromDump,proto3" json:"from_dump,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -378,6 +380,13 @@ func (x *ResourceUsage) GetJobId() string {
 		return x.JobId
 	}
 	return ""
+}
+
+func (x *ResourceUsage) GetFromDump() bool {
+	if x != nil {
+		return x.FromDump
+	}
+	return false
 }
 
 // RunUse is what a run's processes have consumed. A figure of 0 is unknown.
@@ -555,7 +564,7 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"\tobjection\x18\x04 \x01(\tR\tobjection\x12\x1c\n" +
 	"\toverrides\x18\x05 \x01(\bR\toverrides\x12$\n" +
 	"\x0eafter_lost_run\x18\x06 \x01(\bR\fafterLostRun\x12&\n" +
-	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\xac\x05\n" +
+	"\x0eobjection_kind\x18\xa0\x01 \x01(\tR\robjectionKind\"\xc9\x05\n" +
 	"\rResourceUsage\x12.\n" +
 	"\x06ending\x18\x01 \x01(\x0e2\x16.karasu.v1.UsageEndingR\x06ending\x12\x19\n" +
 	"\bpeak_mib\x18\x02 \x01(\rR\apeakMib\x12\x1f\n" +
@@ -580,7 +589,8 @@ const file_karasu_v1_production_proto_rawDesc = "" +
 	"cpuSeconds\x12\x12\n" +
 	"\x04cpus\x18\x11 \x01(\rR\x04cpus\x12\x14\n" +
 	"\x05tasks\x18\x12 \x01(\rR\x05tasks\x12\x15\n" +
-	"\x06job_id\x18\x13 \x01(\tR\x05jobId\"\x93\x01\n" +
+	"\x06job_id\x18\x13 \x01(\tR\x05jobId\x12\x1b\n" +
+	"\tfrom_dump\x18\x14 \x01(\bR\bfromDump\"\x93\x01\n" +
 	"\x06RunUse\x12\x1f\n" +
 	"\vcpu_seconds\x18\x01 \x01(\x01R\n" +
 	"cpuSeconds\x12\x1d\n" +

@@ -3,7 +3,6 @@ package allocation
 import (
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/karasu-project/karasu/model"
@@ -58,8 +57,7 @@ func Match(rows, stored []model.Run, machines *catalog.Catalog) []int {
 	})
 	m.pairShifted(byRuntime)
 	byStart.pair(func(row, run *model.Run) bool { // the runtime was corrected
-		isOfArray := strings.Contains(row.Allocation.JobID, "_")
-		return lacksJobID(row, run) && row.Allocation.FromDump && !isOfArray && hasSameStart(row, run) && mayHaveSameSize(row, run)
+		return lacksJobID(row, run) && row.Allocation.FromDump && !row.Allocation.IsOfArray() && hasSameStart(row, run) && mayHaveSameSize(row, run)
 	})
 	return m.found
 }

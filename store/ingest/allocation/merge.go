@@ -84,6 +84,7 @@ func joined(a, row model.Allocation) model.Allocation {
 	}
 	a.Part, a.MayBeCores = "", false // a dump has the CPUs themselves
 	a.FromDump, a.JobID, a.Steps = true, cmp.Or(a.JobID, row.JobID), max(a.Steps, row.Steps)
+	a.MemoryMiB, a.Tasks = cmp.Or(a.MemoryMiB, row.MemoryMiB), cmp.Or(a.Tasks, row.Tasks)
 	return a
 }
 
@@ -109,6 +110,8 @@ func corrected(r, row model.Run) model.Run {
 		w.Arguments = row.Workload.Arguments
 	}
 	row.Allocation.JobID, row.Allocation.RunID, row.Allocation.IsStray = r.Allocation.JobID, r.Allocation.RunID, r.Allocation.IsStray
+	a := &row.Allocation
+	a.MemoryMiB, a.Tasks, a.TaskName = cmp.Or(a.MemoryMiB, r.Allocation.MemoryMiB), cmp.Or(a.Tasks, r.Allocation.Tasks), r.Allocation.TaskName
 	r.Allocation = row.Allocation
 	return r
 }

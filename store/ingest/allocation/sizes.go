@@ -31,6 +31,7 @@ func ShapeOf(r *model.Run) Shape {
 	a := &s.Allocation
 	s.HasEarlierID = a.RunID != "" && !a.FromDump
 	a.JobID, a.Steps, a.RunID = "", 0, ""
+	a.MemoryMiB, a.Tasks, a.TaskName = 0, 0, ""
 	if a.IsKnown() {
 		return s
 	}

@@ -31,7 +31,8 @@ type Rule struct {
 	QuerySignature string `toml:"query_signature"`
 	// Tags are patterns on the platform's tags, by key. A missing tag is empty.
 	Tags map[string]string `toml:"tags"`
-	// Source is the framework that the execution was read from; empty is any.
+	// Source is the framework that the execution was read from; empty is any. With [DumpSource], the rule names the rows
+	// of dumps instead, and only Name and Job have an effect.
 	Source string `toml:"source"`
 
 	// Infrastructure is the import's where it is empty, Framework the source's.
@@ -176,7 +177,7 @@ func (r Rule) compile() (rule, error) {
 	}{
 		{"infrastructure", r.Infrastructure, &out.infrastructure, false, true},
 		{"framework", r.Framework, &out.framework, false, true},
-		{"algorithm", r.Algorithm, &out.algorithm, true, true},
+		{"algorithm", r.Algorithm, &out.algorithm, r.Source != DumpSource, true},
 		{"job", r.Job, &out.job, true, false},
 		{"dataset", r.Dataset, &out.dataset, false, false},
 		{"machine_type", r.MachineType, &out.machineType, false, false},

@@ -1,7 +1,7 @@
 // Package pairing finds the stored runs that the rows of a table correct.
 //
 // The ID of a run from a table covers its result, so a corrected row has another ID. Rows of one table never correct
-// each other. The candidates are therefore the stored runs that the table lacks, and the first rule that applies decides:
+// each other, and neither do the undated rows of one command's files. The candidates are therefore the stored runs that the table lacks, and the first rule that applies decides:
 //
 //  1. A row has the origin of a run, or answers a question that was left open when it was stored.
 //  2. It has a run's start, size and runtime, but was read with other columns.
@@ -27,6 +27,10 @@ import (
 type Table struct {
 	// NameChecksum identifies the file's base name. It is 0 for a stream.
 	NameChecksum uint32
+	// OtherFiles has that of the other files of the same command, in ascending order.
+	OtherFiles []uint32
+	// ContinuesNewJob is true if all stored runs of the rows' job are from this import of the table.
+	ContinuesNewJob bool
 	// DateZone is the time zone of the table's dates, or nil if every start has a time of day.
 	DateZone *time.Location
 	// IsPartial is true if the table has further rows with the job and the start of these.
@@ -129,7 +133,8 @@ func newPairing(t Table, j Job, machines *catalog.Catalog) *pairing {
 		// An origin identifies its run, a dump's rows have their own rules, and a guess gives way to a confirmed reading as a whole.
 		r := &j.Stored[i]
 		isOtherKind := r.Doubts.Has(model.DoubtGuessedReading) && !j.Rows[0].Doubts.Has(model.DoubtGuessedReading)
-		p.isFree[i] = r.Origin == "" && (t.Replaces || !r.Allocation.FromDump) && !isOtherKind
+		_, isOfOtherFile := slices.BinarySearch(t.OtherFiles, r.TableChecksum) // only undated runs have a checksum
+		p.isFree[i] = r.Origin == "" && (t.Replaces || !r.Allocation.FromDump) && !isOtherKind && !isOfOtherFile
 	}
 	for row, run := range j.Own {
 		if p.isPaired[row] = j.Rows[row].Origin != "" || j.Rows[row].Allocation.FromDump; run != allocation.NoMatch {

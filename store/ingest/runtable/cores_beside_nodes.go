@@ -1,10 +1,14 @@
 package runtable
 
 import (
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/optimizer/catalog"
+	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
 )
 
@@ -38,6 +42,39 @@ func (t *Table) useCoresBesideNodes(p *plan, s *sample, in *partitioned) {
 		p.ignored = slices.DeleteFunc(slices.Clone(p.ignored), func(other string) bool { return other == p.names[at] })
 	}
 	t.adopt(p, in)
+}
+
+// checkCoresBesideNodes refuses a table whose job would be counted in vCPUs, although its runs on several nodes have exactly
+// their physical cores. Advice would then put those runs' cores on half as many nodes.
+func (t *Table) checkCoresBesideNodes(p *plan, s *sample) error {
+	if p.cores == nil || t.opts.Reading.Size != "" || p.isStated("nodes") || strings.Contains(lower(p.names[p.cores.at]), "vcpu") {
+		return nil
+	}
+	type layouts struct {
+		half                         int
+		spansNodes, varies, hasVCPUs bool
+	}
+	byJob := map[string]layouts{}
+	for _, record := range s.runRecords(p) {
+		r, err := p.run(record)
+		node := p.cores.nodeSize(r.Workload.Infrastructure, plainName(p.get(record, "machine_type")))
+		if err != nil || !node.Threads {
+			continue
+		}
+		a, l := r.Allocation, byJob[r.Workload.Job]
+		l.half = int(node.Cores) / allocation.ThreadsPerCore
+		l.spansNodes = l.spansNodes || a.Nodes > 1 && a.CPUs == a.Nodes*l.half
+		l.varies = l.varies || a.CPUs < a.Nodes*l.half
+		l.hasVCPUs = l.hasVCPUs || a.CPUs > a.Nodes*l.half || !a.IsKnown() // a row without its cores keeps the job on nodes
+		byJob[r.Workload.Job] = l
+	}
+	for _, job := range slices.Sorted(maps.Keys(byJob)) {
+		if l, name := byJob[job], p.names[p.cores.at]; l.spansNodes && l.varies && !l.hasVCPUs {
+			return fmt.Errorf("%w: in the job %q, %q fills half of each node; add --size %s --per-node %d if it counts physical cores, or --size %[4]s --per-node %[6]d if it counts vCPUs",
+				ErrAmbiguous, model.Clip(job), model.Clip(name), shellQuoted(name), l.half, allocation.ThreadsPerCore*l.half)
+		}
+	}
+	return nil
 }
 
 // withCores gives a run on whole nodes the cores of its row, if they can only be its total. A count that fits on one

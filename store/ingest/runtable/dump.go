@@ -107,6 +107,9 @@ func (p *plan) allocate(record []string, r *model.Run) error {
 	if a.Nodes == 0 && a.CPUs == 0 {
 		return errors.New("is missing")
 	}
+	if a.Nodes > 0 {
+		a.MemoryMiB = min(grantedMiB(value(record, d.tres))/a.Nodes, model.MaxNodeMiB)
+	}
 	if isSignalled(value(record, d.stepsExit)) {
 		a.Steps = model.StepSignalled
 	}
@@ -155,6 +158,17 @@ func parseTRES(cell string) (a model.Allocation) {
 	return a
 }
 
+// grantedMiB returns the memory of all nodes in a cell such as cpu=8,mem=62.50G,node=1, or 0.
+func grantedMiB(tres string) int {
+	for resource := range strings.SplitSeq(tres, ",") {
+		if amount, isMemory := strings.CutPrefix(strings.TrimSpace(resource), "mem="); isMemory {
+			bytes, _ := parseMemory(amount, "M") // another cell says nothing
+			return int(bytes / (1 << 20))
+		}
+	}
+	return 0
+}
+
 const reasonNoResources = "a job that ended before it got its resources"
 
 // gotNoResources reports whether a valid row has neither an allocation nor a runtime, so that it says nothing about a size.
@@ -166,7 +180,7 @@ func (p *plan) gotNoResources(record []string, r model.Run) bool {
 func (t *Table) completeFromDump(p *plan, record []string, place int, r *model.Run) {
 	a := &r.Allocation
 	r.Use = r.Use.Or(t.useInDump(p, record, place, *a))
-	a.Steps = max(a.Steps, t.steps.endings[place])
+	a.Steps, a.Tasks = max(a.Steps, t.steps.endings[place]), t.steps.uses[place].tasks
 	if r.Outcome != model.OK && stepFailure.MatchString(value(record, p.dump.stepsExit)) {
 		a.Steps = model.StepFailed
 	}

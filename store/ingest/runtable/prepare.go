@@ -76,7 +76,7 @@ func (t *Table) prepare(in *partitioned) (*plan, *sample, error) {
 	}
 	t.useGPUCounts(p, s, in)
 	t.useCoresBesideNodes(p, s, in)
-	if err := cmp.Or(err, p.checkPhysicalCores(s)); err != nil {
+	if err := cmp.Or(err, p.checkPhysicalCores(s), t.checkCoresBesideNodes(p, s)); err != nil {
 		return nil, nil, err
 	}
 	t.reviewOutcomes(p, s)

@@ -38,8 +38,14 @@ type stepEndings struct {
 	// endings has what the steps show of each job that has an unsuccessful one, by its place. changed counts the new states.
 	endings map[int]model.StepEnding
 	changed int
-	// peaks has the [stepEndings.peakOfJob] of each job that has one.
-	peaks map[int]float64
+	// uses has what the steps of each job with some show of it.
+	uses map[int]stepsUse
+}
+
+// stepsUse has the results of [stepEndings.peakOfJob] and [stepEndings.tasksOfJob].
+type stepsUse struct {
+	peakBytes float64
+	tasks     int
 }
 
 // withStepEndings returns the rows of a table, which are unchanged unless they are from sacct.
@@ -50,7 +56,7 @@ func (t *Table) withStepEndings(p *plan, source *sample) *sample {
 	if !mayListSteps || !stepsDecideOutcome {
 		return source
 	}
-	t.steps = stepEndings{source: source.next, plan: p, idAt: p.jobIDAt(), stateAt: stateAt, endings: map[int]model.StepEnding{}, peaks: map[int]float64{}}
+	t.steps = stepEndings{source: source.next, plan: p, idAt: p.jobIDAt(), stateAt: stateAt, endings: map[int]model.StepEnding{}, uses: map[int]stepsUse{}}
 	return readSample(t.steps.next, len(source.rows))
 }
 
@@ -99,8 +105,8 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 			rank = max(rank, slices.Index(endingsByPrecedence, value(row.record, s.stateAt)))
 		}
 	}
-	if peak := s.peakOfJob(steps, launched); peak > 0 {
-		s.peaks[job.place] = peak
+	if len(steps) > 0 {
+		s.uses[job.place] = stepsUse{s.peakOfJob(steps, launched), s.tasksOfJob(launched)}
 	}
 	ending, launchedRank := s.endingOfLaunched(job.record, launched)
 	state := endingsByPrecedence[max(rank, launchedRank)]

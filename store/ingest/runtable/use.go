@@ -52,7 +52,7 @@ func (p *plan) exportedUse(record []string) (use model.Use, err error) {
 // useInDump returns what a job's row and its steps show. A cell that sacct would not print is unknown, and no reason to refuse a run.
 func (t *Table) useInDump(p *plan, record []string, place int, a model.Allocation) model.Use {
 	ownPeak, _ := p.peakOfStep(record) // a row of a step may be imported by itself
-	use := model.Use{CPUSeconds: parseCPUSeconds(p.cell(record, sacctCPUKey)), PeakBytes: max(t.steps.peaks[place], ownPeak)}
+	use := model.Use{CPUSeconds: parseCPUSeconds(p.cell(record, sacctCPUKey)), PeakBytes: max(t.steps.uses[place].peakBytes, ownPeak)}
 	// Without its nodes, a job with several CPUs may have had any number.
 	use.HadSeveralNodes = use.IsKnown() && a.Nodes != 1
 	return use
@@ -83,23 +83,44 @@ func parseCPUSeconds(cell string) (seconds float64) {
 
 var usedMemory = lazyregexp.New(`^(\d{1,13}(?:\.\d{1,6})?)([KMGT]?)$`)
 
-// peakOfStep returns the memory of a step on one node, or 0. MaxRSS is that of its largest task, so it says nothing of a
-// step with several tasks on a node. isKnown is then false.
-func (p *plan) peakOfStep(record []string) (bytes float64, isKnown bool) {
-	parts := usedMemory.FindStringSubmatch(p.cell(record, sacctPeakKey))
+// parseMemory reads an amount as sacct prints it, such as 2100K. A bare number has the given unit.
+func parseMemory(cell, unit string) (bytes float64, isAmount bool) {
+	parts := usedMemory.FindStringSubmatch(cell)
 	if parts == nil {
-		return 0, true
-	}
-	count := func(name string) uint64 {
-		n, _ := strconv.ParseUint(p.cell(record, name), 10, 32) // 0 without the column
-		return max(n, 1)
-	}
-	if count("ntasks") > count("nnodes") {
 		return 0, false
 	}
 	amount, _ := strconv.ParseFloat(parts[1], 64) // only digits
 	const maxBytes = 1 << 50
-	return min(amount*math.Pow(1024, float64(strings.Index("BKMGT", cmp.Or(parts[2], "B")))), maxBytes), true
+	return min(amount*math.Pow(1024, float64(strings.Index("BKMGT", cmp.Or(parts[2], unit)))), maxBytes), true
+}
+
+// countIn returns 0 if a row lacks the column, or has no count in it.
+func (p *plan) countIn(record []string, name string) int {
+	n, _ := strconv.Atoi(p.cell(record, name))
+	return min(max(n, 0), maxCount)
+}
+
+// tasksOfJob returns the most tasks of a job's launched steps, or 0 if a dump omits them. Its script alone is one task.
+func (s *stepEndings) tasksOfJob(launched [][]string) int {
+	most := 1
+	for _, record := range launched {
+		tasks := s.plan.countIn(record, "ntasks")
+		if tasks == 0 {
+			return 0
+		}
+		most = max(most, tasks)
+	}
+	return most
+}
+
+// peakOfStep returns the memory of a step on one node, or 0. MaxRSS is that of its largest task, so it says nothing of a
+// step with several tasks on a node. isKnown is then false.
+func (p *plan) peakOfStep(record []string) (bytes float64, isKnown bool) {
+	bytes, isAmount := parseMemory(p.cell(record, sacctPeakKey), "B")
+	if isAmount && p.countIn(record, "ntasks") > max(p.countIn(record, "nnodes"), 1) {
+		return 0, false
+	}
+	return bytes, true
 }
 
 // peakOfJob returns the highest peak of a job's steps. It is 0 if that of one is unknown, or if two launched steps ran at the

@@ -73,6 +73,8 @@ type importTable struct {
 	storedJobs func() (map[string]bool, error)
 	// importedJobs are those of the command's earlier files.
 	importedJobs map[string]bool
+	// checksums are those of [checksumsOf].
+	checksums map[string]uint32
 }
 
 // Help implements kong's interface for examples.

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
+	"github.com/karasu-project/karasu/store/ingest/naming"
 	"github.com/karasu-project/karasu/store/ingest/pairing"
 	"github.com/karasu-project/karasu/store/wire"
 )
@@ -21,8 +23,8 @@ import (
 
 var numberInName = lazyregexp.New(`\d+`)
 
-// noteSizesInNames says how to join the first jobs whose names differ only in their sizes, such as md_4n and md_8n.
-func (d jobShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
+// noteSizesInNames says how to join the first jobs whose names differ only in their sizes, such as md_4n and md_8n, and returns them.
+func (d jobShapes) noteSizesInNames(a *cmdutil.App, prefix string) (jobs []string) {
 	byStem := map[string][]string{}
 	for _, job := range slices.Sorted(maps.Keys(d)) {
 		for _, at := range numberInName.FindAllStringIndex(job, -1) {
@@ -36,7 +38,7 @@ func (d jobShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
 		}
 	}
 	for _, stem := range slices.Sorted(maps.Keys(byStem)) {
-		jobs := byStem[stem]
+		jobs = byStem[stem]
 		if len(jobs) < 2 {
 			continue
 		}
@@ -47,12 +49,69 @@ func (d jobShapes) noteSizesInNames(a *cmdutil.App, prefix string) {
 		}
 		a.Note("%sthe names %s and %s differ only in their size, and are separate jobs; if they are one study, delete these jobs, and %s with --job %s",
 			prefix, report.Clean(jobs[0]), report.Clean(jobs[1]), how, report.Clean(terminal.ShellWord(name)))
+		return jobs
+	}
+	return nil
+}
+
+// noteSweeps prints the rules that would join the largest sweeps among the names of a dump.
+func noteSweeps(a *cmdutil.App, prefix string, names []string) {
+	const maxShown = 3
+	sweeps := naming.FindSweeps(names)
+	if len(sweeps) == 0 || a.IsSiteUser() { // only the operator can add a rule
 		return
 	}
+	sweeps = sweeps[:min(len(sweeps), maxShown)]
+	a.Note("%ssome names differ only in a parameter, and are separate jobs; for advice on their common request, add these rules to config.toml and run karasu jobs apply", prefix)
+	for _, s := range sweeps {
+		fmt.Fprintf(a.Stderr, "\n# %s, such as %s\n", report.Counted(len(s.Names), "name"), report.Clean(s.Names[0]))
+		for line := range strings.Lines(s.Rule) {
+			fmt.Fprintln(a.Stderr, report.Clean(strings.TrimSuffix(line, "\n")))
+		}
+	}
+	fmt.Fprintln(a.Stderr)
+}
+
+// noteNames says how to join the names of a dump that are still separate jobs.
+func (d jobShapes) noteNames(a *cmdutil.App, prefix string, joined map[string]string) {
+	separate := maps.Clone(d)
+	maps.DeleteFunc(separate, func(name string, _ allocation.Tally) bool { return joined[name] != "" })
+	studied := separate.noteSizesInNames(a, prefix)
+	maps.DeleteFunc(separate, func(name string, _ allocation.Tally) bool { return slices.Contains(studied, name) })
+	noteSweeps(a, prefix, slices.Collect(maps.Keys(separate)))
 }
 
 func interruptionMessage(i allocation.Interruption) *karasuv1.InterruptedAttempt {
 	return &karasuv1.InterruptedAttempt{Job: i.Job, JobId: i.JobID, StartUnixMillis: float64(1000 * i.Start), RuntimeSeconds: i.Seconds}
+}
+
+// followJoinedNames counts the rows under the jobs that naming rules have given them.
+func (r *importResult) followJoinedNames() {
+	if len(r.joinedNames) == 0 {
+		return
+	}
+	tally := newWorkloadTally(true)
+	for _, g := range r.Workloads {
+		g.Job = cmp.Or(r.joinedNames[g.Job], g.Job)
+		tally.addGroup(g)
+	}
+	r.Workloads, r.workloads, r.jobs = tally.groups, len(tally.index), tally.jobs
+	if r.Reading == nil {
+		return
+	}
+	sweeps := map[string]*seriesRange{}
+	r.Reading.Jobs = slices.DeleteFunc(r.Reading.Jobs, func(s *seriesRange) (isMerged bool) {
+		job := r.joinedNames[s.Job]
+		switch first := sweeps[job]; {
+		case job == "":
+		case first == nil:
+			s.Job, s.UnequalWork, sweeps[job] = job, true, s
+		default:
+			first.merge(s)
+			return true
+		}
+		return false
+	})
 }
 
 // addAnswer records what the daemon did with the rows of a table.
@@ -60,6 +119,7 @@ func (r *importResult) addAnswer(a *cmdutil.App, answer *karasuv1.ImportRunsResp
 	r.Imported += answer.GetImported()
 	r.Unchanged += answer.GetUnchanged()
 	r.Demoted += int(answer.GetDemoted())
+	r.joinedNames = answer.GetJoinedNames()
 	if n := answer.GetRestarted(); n > 0 {
 		note := report.Plural(int(n), "run was", "runs were") + " restarted or resized; the time of one attempt is stored, but does not count as a measurement"
 		r.Notes = append(r.Notes, note)

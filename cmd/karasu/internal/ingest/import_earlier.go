@@ -65,7 +65,8 @@ func (c importTable) findEarlierReadings(a *cmdutil.App, daemon cmdutil.Daemon, 
 	}
 	for _, pair := range pairs {
 		stored, row := pair.Stored[0], pair.Row
-		isSameAttempt := len(pair.Stored) == 1 && stored.Start.Equal(row.Start) && stored.Runtime().Round(time.Second) == row.Runtime().Round(time.Second)
+		hasOtherJobID := stored.Allocation.JobID != "" && row.Allocation.JobID != "" && stored.Allocation.JobID != row.Allocation.JobID
+		isSameAttempt := len(pair.Stored) == 1 && !hasOtherJobID && stored.Start.Equal(row.Start) && stored.Runtime().Round(time.Second) == row.Runtime().Round(time.Second)
 		if changesJob := isSameAttempt && stored.Workload.Job != row.Workload.Job; !row.Allocation.FromDump || changesJob {
 			earlier.add(pair, c.Replace, table)
 		}
@@ -166,6 +167,8 @@ func (c importTable) runsOfRelatedJobs(a *cmdutil.App, daemon cmdutil.Daemon, ta
 		if err != nil {
 			return nil, err
 		}
+		// A task is compared under its name in the dump, since the daemon gives its row the same job again.
+		run.Workload.Job = cmp.Or(run.Allocation.TaskName, run.Workload.Job)
 		isConfirmed := !run.Doubts.Has(model.DoubtGuessedReading)
 		if slices.ContainsFunc(run.Doubts, table.account.IsGuessAtFile) || isConfirmed && hasOtherSeries(run.Workload.Job) {
 			runs = append(runs, run)

@@ -73,6 +73,13 @@ func (p seriesPoint) String() string {
 	return fmt.Sprintf("%s on %s", report.Seconds(p.RuntimeSeconds), model.Configuration{MachineType: p.MachineType, ScaleOut: p.ScaleOut})
 }
 
+func (s *seriesRange) merge(other *seriesRange) {
+	bySize := func(a, b seriesPoint) int { return a.ScaleOut - b.ScaleOut }
+	s.Smallest = slices.MinFunc([]seriesPoint{s.Smallest, other.Smallest}, bySize)
+	s.Largest = slices.MaxFunc([]seriesPoint{s.Largest, other.Largest}, bySize)
+	s.Runs += other.Runs
+}
+
 func (s *seriesRange) isCurve() bool {
 	return s.Smallest.ScaleOut < s.Largest.ScaleOut && !s.UnequalWork
 }

@@ -72,14 +72,36 @@ type comparedTable struct {
 	interrupted []*karasuv1.InterruptedAttempt
 }
 
+// checksumsOf identifies the files of a command by their base names, so that a table is recognised from any folder. Files that
+// share one, such as run1/results.csv and run2/results.csv, are identified by their paths. A stream gets 0.
+func checksumsOf(files []string) map[string]uint32 {
+	withBase, checksums := map[string]int{}, map[string]uint32{}
+	for _, path := range files {
+		withBase[filepath.Base(path)]++
+	}
+	for _, path := range files {
+		name := filepath.Base(path)
+		if withBase[name] > 1 {
+			name = filepath.Clean(path)
+		}
+		if path != "-" {
+			checksums[path] = crc32.ChecksumIEEE([]byte(name))
+		}
+	}
+	return checksums
+}
+
 // sourceOf describes a table that has been read.
 func (c importTable) sourceOf(name string, table *runtable.Table, runs int) *karasuv1.ImportedTable {
 	if table.Account().IsDump {
 		return nil
 	}
 	source := &karasuv1.ImportedTable{KeepBoth: c.KeepBoth, Reviewed: runs <= maxBenchmarkRows}
-	if name != "-" {
-		source.NameChecksum = crc32.ChecksumIEEE([]byte(filepath.Base(name)))
+	source.NameChecksum = c.checksums[name]
+	for _, other := range c.Files {
+		if other != name && other != "-" {
+			source.OtherFiles = append(source.OtherFiles, c.checksums[other])
+		}
 	}
 	if table.HasDates() {
 		source.DateZone = c.Timezone
@@ -122,10 +144,15 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 		return err
 	}
 	sentTwice := int(r.Imported + r.Unchanged)
-	answer, err := sendStaged(a, daemon, client.StagedImport{Rows: staged.Staged, Interrupted: table.interrupted, Replace: c.Replace, Table: table.source, HadJob: c.hasJob})
+	uncompared := 0
+	answer, err := sendStaged(a, daemon, client.StagedImport{
+		Rows: staged.Staged, Interrupted: table.interrupted, Replace: c.Replace, Table: table.source, HadJob: c.hasJob,
+		OnUncompared: func(rows int) { uncompared += rows },
+	})
 	if r.addAnswer(a, answer); err != nil {
 		return err
 	}
+	r.noteUncompared(a, uncompared)
 	if answer.GetRefused() {
 		return r.refusal()
 	}
@@ -137,6 +164,17 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 		return err
 	}
 	return r.review(a, reviews)
+}
+
+// noteUncompared says that some new rows may be corrections which nothing has recognised.
+func (r *importResult) noteUncompared(a *cmdutil.App, rows int) {
+	if rows == 0 {
+		return
+	}
+	note := fmt.Sprintf("warning: a job has too many rows without a time of day to look for corrections, so all of its stored runs still count beside %s; "+
+		"remove any that are outdated with karasu runs delete, or begin again with karasu jobs delete", report.Counted(rows, "new row"))
+	r.Notes = append(r.Notes, note)
+	a.Note("%s", note)
 }
 
 // omitReadings leaves out the rows whose runs stay as another reading made them. It counts those that add nothing.

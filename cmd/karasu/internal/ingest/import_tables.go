@@ -53,6 +53,8 @@ type importResult struct {
 	jobs      map[string]bool
 	// hasAutoNamed is true if the labels of a run were inferred, so that its job needs approval.
 	hasAutoNamed bool
+	// joinedNames is as in the daemon's answer.
+	joinedNames map[string]string
 }
 
 // run imports the files one by one. A file with a mistake is left out whole.
@@ -80,7 +82,7 @@ func (c importTable) run(a *cmdutil.App, format string) error {
 		return err
 	}
 	c.storedJobs = sync.OnceValues(func() (map[string]bool, error) { return listJobs(a) })
-	c.importedJobs = map[string]bool{}
+	c.importedJobs, c.checksums = map[string]bool{}, checksumsOf(c.Files)
 	paths := slices.DeleteFunc(slices.Clone(c.Files), func(name string) bool { return name == "-" })
 	options.Attempts = runtable.FindAttempts(a.Ctx, paths, options)
 	if len(c.Files) == 1 {
@@ -196,7 +198,7 @@ func (c importTable) print(a *cmdutil.App, r importResult, files []importResult)
 		r.Reading.print(w, publishes)
 		isPrivate := r.isUnconfirmed() || slices.ContainsFunc(files, importResult.isUnconfirmed)
 		storedRuns := r.Imported > 0 && !r.DryRun
-		isHeld := isPrivate || r.hasAutoNamed || len(r.Doubts) > 0
+		isHeld := isPrivate || r.hasAutoNamed || len(r.joinedNames) > 0 || len(r.Doubts) > 0
 		if storedRuns && !isHeld && publishes {
 			fmt.Fprintln(w, "Summaries of these runs need no approval; karasu share preview shows what is published.")
 		}

@@ -18,7 +18,7 @@ type WorkloadsCmd struct {
 	Set     jobcmd.SetCmd     `cmd:"" help:"Rename or relabel a job, or change which of its runs count."`
 	Confirm jobcmd.ConfirmCmd `cmd:"" help:"Let a job's doubted runs decide its size, without publishing them."`
 	Delete  jobcmd.DeleteCmd  `cmd:"" help:"Delete a job with its runs, search and tuning, and withdraw its records."`
-	Apply   workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications."`
+	Apply   workloadsApplyCmd `cmd:"" help:"Apply the naming settings in config.toml to all stored applications and dumps."`
 	Split   workloadsSplitCmd `cmd:"" help:"Separate the programs and environments that are stored as one job."`
 	Names   workloadsNamesCmd `cmd:"" hidden:"" help:"List job names for shell completion."`
 }
@@ -131,7 +131,8 @@ type workloadsApplyCmd struct{ cmdutil.JSONFlag }
 // Help implements kong's interface for examples.
 func (workloadsApplyCmd) Help() string {
 	return `Reloads [naming] and the [[workload]] rules, and reassigns every stored application. Runs
-keep their IDs, and no log is read again. The daemon does the same when it starts.
+keep their IDs, and no log is read again. The daemon does the same when it starts. Only this
+command also moves the stored runs of dumps, by the rules with source = "sacct".
 
 Example:
 
@@ -147,6 +148,9 @@ func (c workloadsApplyCmd) Run(a *cmdutil.App) error {
 	return c.Show(a, m, func(w *bytes.Buffer) {
 		fmt.Fprintf(w, "%s, %s: %s (%s added, %s changed, %s removed).\n", report.Counted(m.GetRules(), "rule"), report.Counted(m.GetExecutions(), "application"),
 			report.Counted(m.GetRuns(), "run"), report.Number(m.GetAdded()), report.Number(m.GetChanged()), report.Number(m.GetRemoved()))
+		if n := m.GetMovedTasks(); n > 0 {
+			fmt.Fprintf(w, "Moved %s of dumps to other jobs.\n", report.Counted(n, "run"))
+		}
 	})
 }
 

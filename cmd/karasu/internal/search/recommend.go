@@ -111,7 +111,7 @@ func (c RecommendCmd) Run(a *cmdutil.App) error {
 	return c.Show(a, res.Msg, func(w *bytes.Buffer) {
 		report.PrintComparison(w, settings, res.Msg, measured)
 		printPlatformNotes(w, settings.GetWorkload(), res.Msg)
-		if isSetAside := len(res.Msg.GetSuggested()) > 0; isSetAside { // the rest would argue for a size
+		if isSetAside := len(res.Msg.GetSuggested()) > 0; isSetAside || report.AdvisesOnlyRequest(res.Msg.GetAnswer()) { // the rest would argue for a size
 			return
 		}
 		chart.PrintTradeOff(w, res.Msg)

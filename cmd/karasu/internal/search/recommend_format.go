@@ -62,6 +62,8 @@ func (c RecommendCmd) errNoSize(r *karasuv1.RecommendResponse) error {
 		return fmt.Errorf("no size is printed, because %s; choose a larger one, or repeat the search with the job's present input", why)
 	case karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT:
 		return fmt.Errorf("no size is printed, because %s and it has none in production; if they are right: %s", why, report.ConfirmCommand(c.Job))
+	case karasuv1.AnswerReason_ANSWER_REASON_SWEEP:
+		return fmt.Errorf("no size is printed, because %s", why)
 	default:
 		return errors.New("there is no size to recommend")
 	}
@@ -73,6 +75,8 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 	r = sizeOnly(a, r)
 	hasSize := report.SizeForScripts(r.GetAnswer()) != nil
 	switch describesLatestRun := len(r.GetPredictions()) == 0; {
+	case report.AdvisesOnlyRequest(r.GetAnswer()) && !hasSize && c.Format == "sbatch": // the tasks keep their own options
+		return cmdutil.ScreenOf(a.Stderr).Print(func(w *bytes.Buffer) { report.PrintRecommendation(w, settings, r) })
 	case !report.IsOnlyMeasured(r) && !hasSize:
 		return c.errNoSize(r)
 	case !report.IsOnlyMeasured(r):
@@ -145,7 +149,7 @@ func (c RecommendCmd) printFormat(a *cmdutil.App, settings *karasuv1.SearchSetti
 // isExplained reports whether the notes of a format have said why an answer departs from the ranking, which it then omits.
 func isExplained(searched wrapper.Searched, r *karasuv1.RecommendResponse) bool {
 	switch r.GetAnswer().GetReason() {
-	case karasuv1.AnswerReason_ANSWER_REASON_UNAVAILABLE, karasuv1.AnswerReason_ANSWER_REASON_ONLY_MEASURED:
+	case karasuv1.AnswerReason_ANSWER_REASON_UNAVAILABLE, karasuv1.AnswerReason_ANSWER_REASON_ONLY_MEASURED, karasuv1.AnswerReason_ANSWER_REASON_IDLE_CORES:
 		return false
 	case karasuv1.AnswerReason_ANSWER_REASON_IN_DOUBT:
 		return searched.IsKnown()

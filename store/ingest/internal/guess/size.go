@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/gonum/stat"
 
@@ -109,7 +110,16 @@ func SizeOf(columns []Column, times []float64) (Size, error) {
 			return finer, nil
 		}
 	}
-	return size.total(counts), nil
+	total := size.total(counts)
+	if slices.ContainsFunc(counts, func(s Size) bool { return s.mayCountWorkItems() && slices.Contains(total.Columns, s.Columns[0]) }) && len(total.Columns) > 1 {
+		return Size{}, &UndecidedError{[]string{strings.Join(size.Columns, "*"), strings.Join(total.Columns, "*")}}
+	}
+	return total, nil
+}
+
+// mayCountWorkItems reports whether a count is a constant with the bare name "tasks", which need not be ranks.
+func (s Size) mayCountWorkItems() bool {
+	return heading.Spaced(s.Columns[0]) == "tasks" && !s.values.varies()
 }
 
 // namedCounts returns the columns whose names and values both fit a size, in the order of [unitOrder].

@@ -1,0 +1,75 @@
+package usage
+
+import (
+	"math"
+
+	"github.com/karasu-project/karasu/model"
+	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
+)
+
+// severalSamplesSeconds is the runtime within which Slurm has sampled a job's memory several times.
+const severalSamplesSeconds = 120
+
+// CountedPeak rounds a tiny peak up to the lowest that counts, if the job's CPU time shows that Slurm has sampled its program.
+func CountedPeak(peakMiB uint32, elapsedSeconds float64, keptCoresBusy bool) uint32 {
+	if sawProgram := keptCoresBusy && elapsedSeconds >= severalSamplesSeconds; sawProgram && peakMiB > 0 {
+		return max(peakMiB, MinPeakMiB)
+	}
+	return peakMiB
+}
+
+// OfDump returns the usage of a row of Slurm's accounting. node describes the whole node on which it ran, and may be zero.
+func OfDump(r *model.Run, node model.Resources, hasGPUs bool) *karasuv1.ResourceUsage {
+	a, limit := r.Allocation, uint32(r.TimeLimitSeconds)
+	peakMiB := uint32(min(math.Ceil(r.Use.PeakBytes/(1<<20)), model.MaxNodeMiB))
+	u := &karasuv1.ResourceUsage{
+		FromDump: true, JobId: a.JobID, Ending: endingOf(r), ElapsedSeconds: uint32(r.RuntimeSeconds),
+		GrantedSeconds: limit, ScriptSeconds: limit,
+		GrantedMib: uint32(a.MemoryMiB), ScriptMib: uint32(a.MemoryMiB), MaxMib: uint32(node.MemoryGiB * 1024),
+		// A dump does not show whether the script fixes the tasks on each node.
+		UnevenNodes: a.Nodes != 1,
+	}
+	if a.Tasks > 0 { // otherwise, the peak may be that of one task among many
+		u.PeakMib = CountedPeak(peakMiB, r.RuntimeSeconds, r.BusyCores() > 0)
+	}
+	if a.Nodes == 1 && !hasGPUs && !r.Use.IsPartial {
+		u.CpuSeconds, u.Cpus, u.Tasks = r.Use.CPUSeconds, uint32(a.CPUs), uint32(a.Tasks)
+	}
+	return u
+}
+
+func endingOf(r *model.Run) karasuv1.UsageEnding {
+	switch {
+	case r.LackedMemory:
+		return outOfMemory
+	case r.Outcome == model.Timeout:
+		return timedOut
+	case r.Outcome == model.OK && !r.Timing.Partial():
+		return completed
+	case r.Outcome == model.Failed && r.Allocation.Steps == model.StepSignalled:
+		return killed
+	}
+	return karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED
+}
+
+// hidesPeak reports whether a dump lacks the memory of a run that Slurm has sampled. That run may be the job's largest.
+func hidesPeak(run *karasuv1.ResourceUsage) bool {
+	return run.GetFromDump() && run.GetEnding() == completed && run.GetPeakMib() == 0 && run.GetElapsedSeconds() >= severalSamplesSeconds
+}
+
+// minChainParts is the number of timeouts in a row, at one limit, from which a job is taken to be meant to reach it.
+const minChainParts = 3
+
+// endsAsChain reports whether a job's latest runs are from a dump, which does not show that a script submits itself again.
+func endsAsChain(runs []*karasuv1.ResourceUsage) bool {
+	if len(runs) < minChainParts {
+		return false
+	}
+	latest := runs[len(runs)-1]
+	for _, run := range runs[len(runs)-minChainParts:] {
+		if !run.GetFromDump() || run.GetEnding() != timedOut || run.GetGrantedSeconds() != latest.GetGrantedSeconds() {
+			return false
+		}
+	}
+	return true
+}
