@@ -12,6 +12,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/labels"
 	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/private"
@@ -149,11 +150,14 @@ func (a *Advisor) compareLatest(ctx context.Context, workloads []private.Workloa
 	var found []*hindcast
 	for len(names) > 0 && len(found) < maxComparedJobs {
 		more := make([]*hindcast, min(len(names), maxComparedJobs-len(found)))
+		heldOut := heldOutWith(names[:len(more)], workloads)
+		// Few models stay in memory, so the jobs that share one follow each other.
+		slices.SortStableFunc(names[:len(more)], func(x, y string) int { return cmp.Compare(heldOut[x], heldOut[y]) })
 		var group errgroup.Group
 		group.SetLimit(runtime.GOMAXPROCS(0))
 		for i, name := range names[:len(more)] {
 			group.Go(func() (err error) {
-				more[i], err = a.hindcastOf(ctx, name)
+				more[i], err = a.hindcastOf(ctx, name, heldOut[name])
 				return err
 			})
 		}
@@ -164,6 +168,32 @@ func (a *Advisor) compareLatest(ctx context.Context, workloads []private.Workloa
 		found = append(found, slices.DeleteFunc(more, func(h *hindcast) bool { return h == nil })...)
 	}
 	return comparisonOf(found), nil
+}
+
+// heldOutWith returns, for each of some jobs, those that its model lacks. Fitting that model takes most of a hindcast's time, and
+// it has room for only a sample of a program's jobs. If enough others remain to fill that, the jobs therefore share one model.
+func heldOutWith(names []string, workloads []private.WorkloadCount) map[string]prediction.JobSet {
+	compared, others := map[labels.Label][]string{}, map[labels.Label]int{}
+	for i := range workloads {
+		w := &workloads[i]
+		if label := labels.Of(w.Workload.Topic()); slices.Contains(names, w.Workload.Job) {
+			compared[label] = append(compared[label], w.Workload.Job)
+		} else if w.Configurations >= minHindcastSizes {
+			others[label]++
+		}
+	}
+	heldOut := map[string]prediction.JobSet{}
+	for _, name := range names {
+		heldOut[name] = prediction.JobSetOf(name)
+	}
+	for _, label := range slices.SortedFunc(maps.Keys(compared), labels.Label.Compare) {
+		if shared := prediction.JobSetOf(compared[label]...); others[label] >= prediction.MaxPriorContexts {
+			for _, name := range compared[label] {
+				heldOut[name] = shared
+			}
+		}
+	}
+	return heldOut
 }
 
 func comparisonOf(all []*hindcast) *karasuv1.ForecastComparison {

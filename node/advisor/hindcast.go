@@ -11,6 +11,7 @@ import (
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/stats"
 	"github.com/karasu-project/karasu/node/base/users"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/node/runs/jobs"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing"
@@ -31,8 +32,9 @@ type hindcast struct {
 	withPeers, withoutPeers float64
 }
 
-// hindcastOf forecasts a job's current workload. It returns nil if that has too few measured sizes.
-func (a *Advisor) hindcastOf(ctx context.Context, name string) (*hindcast, error) {
+// hindcastOf forecasts a job's current workload, with a model that lacks some jobs including that one. It returns
+// nil if that has too few measured sizes.
+func (a *Advisor) hindcastOf(ctx context.Context, name string, heldOut prediction.JobSet) (*hindcast, error) {
 	ctx = users.With(ctx, users.Asking(ctx, name))
 	j, err := a.jobs.Open(ctx, name)
 	if err != nil {
@@ -72,7 +74,7 @@ func (a *Advisor) hindcastOf(ctx context.Context, name string) (*hindcast, error
 		known.Models = hindcastModels{&jobModels{Advisor: a, ctx: ctx, workload: w, without: without}}
 		return meanLogError(sizing.Assess(known), first, measured)
 	}
-	h := &hindcast{sizes: len(measured) - 1, withPeers: errorOf(ignoredJobs{itself: true}), withoutPeers: errorOf(ignoredJobs{itself: true, peers: true})}
+	h := &hindcast{sizes: len(measured) - 1, withPeers: errorOf(ignoredJobs{heldOut: heldOut}), withoutPeers: errorOf(ignoredJobs{heldOut: heldOut, peers: true})}
 	if math.IsNaN(h.withPeers + h.withoutPeers) { // none of the first size's runs counts by itself
 		return nil, nil
 	}

@@ -50,7 +50,7 @@ func (a *Advisor) sampleHistory(ctx context.Context, of prediction.Scope) ([]mod
 		return slices.DeleteFunc(runs, func(r model.Run) bool { return !modelled[r.Workload.Identity()] }), err
 	}
 	limit := maxHistoryWorkloads
-	if of.Without != "" {
+	if of.IsPrior() {
 		limit = prediction.MaxPriorContexts
 	}
 	sample := topWorkloads(workloads, limit, func(w *private.WorkloadCount) float64 {

@@ -34,7 +34,7 @@ func (a *Advisor) ModelRevision(ctx context.Context, of prediction.Scope) (uint6
 }
 
 func (a *Advisor) modelledIn(ctx context.Context, of prediction.Scope) (m modelled, err error) {
-	of.Without, of.WithoutJob, of.Accelerated = "", "", false // they select among the runs of the same workloads
+	of.Without, of.WithoutJobs, of.Accelerated = "", "", false // they select among the runs of the same workloads
 	listed, isForMany := ctx.Value(modelledKey{}).(*sync.Map)
 	if isForMany {
 		if earlier, found := listed.Load(of); found {

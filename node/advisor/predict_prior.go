@@ -80,7 +80,7 @@ func (a *Advisor) otherJobsHelp(ctx context.Context, w model.Workload, j *facts.
 	others, scaled := 0, 0
 	for i := range program.workloads {
 		other := &program.workloads[i]
-		if other.Workload.Job == w.Job && (of.WithoutJob != "" || other.Workload.Identity() == of.Without) {
+		if of.WithoutJobs.Has(other.Workload.Job) || other.Workload.Job == w.Job && other.Workload.Identity() == of.Without {
 			continue
 		}
 		if others++; other.Configurations >= 2 {
@@ -111,8 +111,8 @@ func (a *Advisor) jobOutlook(ctx context.Context, w model.Workload, j *facts.Job
 		of.Without = w.Identity()
 		w.InputBytes = j.Input()
 	}
-	if without.itself {
-		of.WithoutJob = w.Job
+	if without.heldOut != "" {
+		of.Without, of.WithoutJobs = "", without.heldOut
 	}
 	if len(j.All) > 0 {
 		// What the description of the search leaves open may be known of its runs.

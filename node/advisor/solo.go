@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/node/advisor/advice"
+	"github.com/karasu-project/karasu/node/peers/prediction"
 	"github.com/karasu-project/karasu/optimizer/search"
 	"github.com/karasu-project/karasu/optimizer/sizing/policy"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -20,8 +21,8 @@ import (
 // ignoredJobs says whose other jobs are kept out of a job's runtime model.
 type ignoredJobs struct {
 	peers, ownJobs bool
-	// itself also keeps out the job's other workloads.
-	itself bool
+	// heldOut, unless it is empty, has the job itself, and keeps out all workloads of its jobs.
+	heldOut prediction.JobSet
 }
 
 // ignoredJobs interprets solo. It means "without any other job", except that in a prediction it means "without peers".

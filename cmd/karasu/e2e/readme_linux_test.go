@@ -52,12 +52,12 @@ func TestManualReadmeQuotesTheDemoAndTheTutorial(t *testing.T) {
 	}
 }
 
-// xzScript stands in for the README's job. It keeps a core busy for each rank, and states a hundredth of the runtimes shown.
+// xzScript stands in for the README's job. It keeps a core busy for each rank, and states a fixed share of the runtimes shown.
 const xzScript = `#!/bin/sh
 set -- "${2#-T}"
 for _ in $(seq "$1"); do ` + computesBriefly + ` & done
 wait
-case $1 in 1) echo 0.463 ;; 2) echo 0.278 ;; esac >"$KARASU_RUNTIME_FILE"
+case $1 in 1) echo 0.492 ;; 2) echo 0.3 ;; esac >"$KARASU_RUNTIME_FILE"
 `
 
 // The example prints what the README shows.

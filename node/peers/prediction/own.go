@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,8 +31,8 @@ type Scope struct {
 	Framework, Algorithm string
 	// Without is the identity of a workload whose runs are omitted; "" is none.
 	Without string
-	// WithoutJob also omits that workload's siblings, by the name of their job.
-	WithoutJob string
+	// WithoutJobs omits all workloads of some jobs.
+	WithoutJobs JobSet
 	// Job limits the model to one job's runs; "" is all.
 	Job string
 	// User limits the model to one user's runs. A model reveals single runs and their arguments, so
@@ -49,6 +50,20 @@ func ScopeOf(ctx context.Context, w model.Workload, accelerated bool) Scope {
 	}
 	return scope
 }
+
+// IsPrior reports whether the model only serves as the prior of what it omits.
+func (s Scope) IsPrior() bool { return s.Without != "" || s.WithoutJobs != "" }
+
+// JobSet is some names of jobs in a form that can be compared. The zero value is empty.
+type JobSet string
+
+// JobSetOf returns the set of some names.
+func JobSetOf(names ...string) JobSet {
+	return JobSet("\x00" + strings.Join(slices.Sorted(slices.Values(names)), "\x00") + "\x00")
+}
+
+// Has reports whether a job is in the set.
+func (s JobSet) Has(job string) bool { return strings.Contains(string(s), "\x00"+job+"\x00") }
 
 // ownModels keeps the general models of the organisation's own runs.
 type ownModels struct {

@@ -29,8 +29,8 @@ type ownRuns struct {
 // Each job's prior omits that job's own runs, but the runs that are read are the same for all jobs of a program,
 // so they are kept until their revision changes.
 func (a *Models) histories(ctx context.Context, of Scope, revision uint64) (all []predict.History, skipped predict.Skipped, apart int, err error) {
-	isPrior, program := of.Without != "", of
-	program.Without, program.WithoutJob = "", ""
+	isPrior, program := of.IsPrior(), of
+	program.Without, program.WithoutJobs = "", ""
 	runs, isKept := a.own.programs.Get(program)
 	if !isPrior || !isKept || runs.revision != revision {
 		read, err := a.Runs(ctx, of)
@@ -91,10 +91,13 @@ func (a *Models) prepare(runs []model.Run, of Scope) *ownRuns {
 
 // histories returns at most a number of contexts, without the workloads that a scope omits.
 func (r *ownRuns) histories(of Scope, contexts int) (all []predict.History, skipped predict.Skipped, apart int) {
-	omitted := r.workloads[of.Without]
-	isOmitted := func(workload int) bool {
-		return workload == omitted || of.WithoutJob != "" && r.jobs[workload] == of.WithoutJob
+	omitted := map[int]bool{r.workloads[of.Without]: true}
+	if of.WithoutJobs != "" {
+		for workload, job := range r.jobs {
+			omitted[workload] = omitted[workload] || of.WithoutJobs.Has(job)
+		}
 	}
+	isOmitted := func(workload int) bool { return omitted[workload] }
 	all, skipped = r.grouped.Histories(func(run int) bool { return !isOmitted(r.workloadOf[run]) }, contexts)
 	others := slices.DeleteFunc(slices.Clone(r.apart), isOmitted)
 	return all, skipped, len(others)
