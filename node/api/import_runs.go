@@ -37,7 +37,7 @@ func (s *Service) ImportRuns(ctx context.Context, req *connect.Request[karasuv1.
 		}
 		attempt := allocation.AttemptOf(&model.Run{Start: start, RuntimeSeconds: m.GetRuntimeSeconds()})
 		attempt.Ending = allocation.Interrupted
-		in.Interrupted = append(in.Interrupted, allocation.Interruption{Job: m.GetJob(), JobID: m.GetJobId(), Attempt: attempt})
+		in.Interrupted = append(in.Interrupted, allocation.Interruption{Job: m.GetJob(), JobID: m.GetJobId(), Attempt: attempt, PeakBytes: m.GetPeakBytes(), IsLast: m.GetIsLast()})
 	}
 	var err error
 	if in.Table, err = tableOf(req.Msg); err != nil {
@@ -74,7 +74,7 @@ func tableOf(req *karasuv1.ImportRunsRequest) (_ *pairing.Table, err error) {
 		return nil, nil
 	}
 	t := &pairing.Table{NameChecksum: m.GetNameChecksum(), IsPartial: m.GetPartial(), IsReviewed: m.GetReviewed(), Replaces: req.GetReplace(), KeepsBoth: m.GetKeepBoth()}
-	t.OtherFiles, t.ContinuesNewJob = m.GetOtherFiles(), m.GetContinuesNewJob()
+	t.PathChecksum, t.OtherFiles, t.ContinuesNewJob = m.GetPathChecksum(), m.GetOtherFiles(), m.GetContinuesNewJob()
 	slices.Sort(t.OtherFiles)
 	if name := m.GetDateZone(); name != "" {
 		if t.DateZone, err = time.LoadLocation(name); err != nil {

@@ -47,11 +47,18 @@ func (in StagedImport) Send(ctx context.Context, c karasuv1connect.KarasuService
 		}
 		return nil
 	}
-	// These come first, so that no later attempt counts as a measurement meanwhile.
-	for batch := range slices.Chunk(in.Interrupted, ImportBatch) {
-		if err := send(&karasuv1.ImportRunsRequest{Interrupted: batch}); err != nil {
-			return sum, err
+	sendAttempts := func(areLast bool) error {
+		some := slices.DeleteFunc(slices.Clone(in.Interrupted), func(a *karasuv1.InterruptedAttempt) bool { return a.GetIsLast() != areLast })
+		for batch := range slices.Chunk(some, ImportBatch) {
+			if err := send(&karasuv1.ImportRunsRequest{Interrupted: batch}); err != nil {
+				return err
+			}
 		}
+		return nil
+	}
+	// These come first, so that no later attempt counts as a measurement meanwhile. The others need their job's runs.
+	if err := sendAttempts(false); err != nil {
+		return sum, err
 	}
 	places := in.Rows.ByJob()
 	for first := 0; first < len(places) && !sum.GetRefused(); {
@@ -67,7 +74,10 @@ func (in StagedImport) Send(ctx context.Context, c karasuv1connect.KarasuService
 			progress(sent, in.Rows.Runs)
 		}
 	}
-	return sum, nil
+	if sum.GetRefused() {
+		return sum, nil
+	}
+	return sum, sendAttempts(true)
 }
 
 // endOfBatch keeps together the rows of a job if it can, or else those of a start or of a runtime. The daemon then reads
@@ -138,7 +148,8 @@ func (in StagedImport) request(places []ingest.Place, first, end int) (*karasuv1
 
 // isUncompared reports whether a batch may correct stored runs that only its whole table could identify.
 func (in StagedImport) isUncompared(req *karasuv1.ImportRunsRequest) bool {
-	if !req.GetTable().GetPartial() || in.Table.GetKeepBoth() {
+	// A table is partial from the start if its command has already compared it with the stored runs.
+	if !req.GetTable().GetPartial() || in.Table.GetPartial() || in.Table.GetKeepBoth() {
 		return false
 	}
 	return slices.ContainsFunc(req.GetRuns(), func(row *karasuv1.Run) bool {

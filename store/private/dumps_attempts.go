@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
@@ -26,6 +28,9 @@ func validateInterruptions(all []allocation.Interruption) error {
 		if hasTimes := i.Start >= 0 && i.Seconds >= 0 && i.Seconds <= model.MaxRuntime.Seconds(); !hasNames || !hasTimes {
 			return &model.FieldError{Field: "interrupted attempt", Problem: fmt.Sprintf("needs a job, a job ID of at most %d bytes and a valid runtime: %q", maxJobID, model.Clip(i.JobID))}
 		}
+		if err := (model.Use{PeakBytes: i.PeakBytes}).Validate(); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -34,11 +39,16 @@ func validateInterruptions(all []allocation.Interruption) error {
 func (d *DB) interruptionsOf(j *jobImport) map[string][]allocation.Attempt {
 	byJobID := map[string][]allocation.Attempt{}
 	for _, m := range d.jobs.get(j.job).GetInterrupted() {
+		if m.GetIsLast() {
+			continue
+		}
 		attempt := allocation.Attempt{Start: m.GetStartUnixSeconds(), Seconds: m.GetRuntimeSeconds(), Ending: allocation.Interrupted}
 		byJobID[m.GetJobId()] = append(byJobID[m.GetJobId()], attempt)
 	}
 	for _, i := range j.interrupted {
-		byJobID[i.JobID] = append(byJobID[i.JobID], i.Attempt)
+		if !i.IsLast {
+			byJobID[i.JobID] = append(byJobID[i.JobID], i.Attempt)
+		}
 	}
 	return byJobID
 }
@@ -76,11 +86,18 @@ func (t *indexTxn) rememberInterruptions(job string, interrupted []allocation.In
 		isKnown := func(m *karasuv1.StoredAttempt) bool {
 			return m.GetJobId() == i.JobID && m.GetStartUnixSeconds() == i.Start
 		}
-		if slices.ContainsFunc(t.record(job).GetInterrupted(), isKnown) {
+		next := &karasuv1.StoredAttempt{JobId: i.JobID, StartUnixSeconds: i.Start, RuntimeSeconds: i.Seconds, PeakBytes: i.PeakBytes, IsLast: i.IsLast}
+		if at := slices.IndexFunc(t.record(job).GetInterrupted(), isKnown); at >= 0 {
+			// An earlier dump may have shown it while it was running, or without its steps.
+			known := t.record(job).GetInterrupted()[at]
+			next.RuntimeSeconds, next.PeakBytes = max(i.Seconds, known.GetRuntimeSeconds()), max(i.PeakBytes, known.GetPeakBytes())
+			if next.IsLast = i.IsLast && known.GetIsLast(); !proto.Equal(next, known) {
+				t.editRecord(job).Interrupted[at] = next
+			}
 			continue
 		}
 		record := t.editRecord(job)
-		all := append(record.GetInterrupted(), &karasuv1.StoredAttempt{JobId: i.JobID, StartUnixSeconds: i.Start, RuntimeSeconds: i.Seconds})
+		all := append(record.GetInterrupted(), next)
 		slices.SortStableFunc(all, func(a, b *karasuv1.StoredAttempt) int {
 			return cmp.Compare(a.GetStartUnixSeconds(), b.GetStartUnixSeconds())
 		})

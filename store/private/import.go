@@ -15,7 +15,7 @@ import (
 // Import is one request of an import.
 type Import struct {
 	Runs []model.Run
-	// Interrupted are the rows of a dump that are not runs, but show that a job had several attempts.
+	// Interrupted are the rows of a dump that are not runs, but show that a job had several attempts, or what it needs.
 	Interrupted []allocation.Interruption
 	// Replace lets a row of a dump overrule its stored run.
 	Replace bool
@@ -165,7 +165,11 @@ func (d *DB) storePlan(plan *importPlan, plain []model.Run, table *tableEffect) 
 // divide gives the plan the rows of the jobs whose sizes are derived, and returns the others.
 func (d *DB) divide(plan *importPlan, rows []model.Run, interrupted []allocation.Interruption) (plain []model.Run) {
 	for _, i := range interrupted {
-		j := plan.of(model.NormalizeName(i.Job))
+		job := model.NormalizeName(i.Job)
+		if i.IsLast && len(d.table.matching(Filter{Job: job})) == 0 { // the name would be kept for nothing
+			continue
+		}
+		j := plan.of(job)
 		j.interrupted = append(j.interrupted, i)
 	}
 	for i := range rows {

@@ -43,7 +43,8 @@ func (l *ledger) requestAdvice() *karasuv1.RequestAdvice {
 	if entries := l.status.GetHistory(); !l.searchIsLater() {
 		followsReports = func(r model.Run) bool { return r.Start.After(jobs.Start(entries[len(entries)-1])) }
 	}
-	var earlier, later []*karasuv1.ResourceUsage
+	var later []*karasuv1.ResourceUsage
+	earlier := l.unfinishedBeside(rows)
 	for i := range rows {
 		if u := l.usageOfRow(&rows[i]); followsReports(rows[i]) {
 			later = append(later, u)
@@ -76,6 +77,24 @@ func (l *ledger) rowsOfDumps() []model.Run {
 	})
 	slices.SortStableFunc(rows, func(a, b model.Run) int { return a.Start.Compare(b.Start) })
 	return rows
+}
+
+// unfinishedBeside returns the usages of the rows that dumps have shown without a result, unless a later dump has that.
+func (l *ledger) unfinishedBeside(rows []model.Run) (usages []*karasuv1.ResourceUsage) {
+	if len(rows) == 0 {
+		return nil
+	}
+	hasEnded := map[string]bool{}
+	for i := range rows {
+		hasEnded[rows[i].Allocation.JobID] = true
+	}
+	for _, a := range l.db.JobRecord(l.status.GetJob()).GetInterrupted() {
+		isOfThisVersion := float64(1000*a.GetStartUnixSeconds()) >= l.state.GetWorkSinceUnixMillis()
+		if isOutdated := a.GetIsLast() && hasEnded[a.GetJobId()]; isOfThisVersion && !isOutdated {
+			usages = append(usages, usage.OfAttempt(a))
+		}
+	}
+	return usages
 }
 
 func (l *ledger) usageOfRow(r *model.Run) *karasuv1.ResourceUsage {

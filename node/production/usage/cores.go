@@ -54,5 +54,5 @@ func (c cores) describe(latest *karasuv1.ResourceUsage, advisedMiB uint32) strin
 	if advisedMiB > 0 {
 		memory = MemoryOption(advisedMiB)
 	}
-	return fmt.Sprintf("It kept at most %.1f of its %d CPUs busy, so try %s with %s.", c.busiest, latest.GetCpus(), request, memory)
+	return fmt.Sprintf("It kept at most %.1f of its %d CPUs busy on average, so try %s with %s.", c.busiest, latest.GetCpus(), request, memory)
 }

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"math"
+	"slices"
 
 	"github.com/karasu-project/karasu/model"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
@@ -21,7 +22,6 @@ func CountedPeak(peakMiB uint32, elapsedSeconds float64, keptCoresBusy bool) uin
 // OfDump returns the usage of a row of Slurm's accounting. node describes the whole node on which it ran, and may be zero.
 func OfDump(r *model.Run, node model.Resources, hasGPUs bool) *karasuv1.ResourceUsage {
 	a, limit := r.Allocation, uint32(r.TimeLimitSeconds)
-	peakMiB := uint32(min(math.Ceil(r.Use.PeakBytes/(1<<20)), model.MaxNodeMiB))
 	u := &karasuv1.ResourceUsage{
 		FromDump: true, JobId: a.JobID, Ending: endingOf(r), ElapsedSeconds: uint32(r.RuntimeSeconds),
 		GrantedSeconds: limit, ScriptSeconds: limit,
@@ -30,13 +30,20 @@ func OfDump(r *model.Run, node model.Resources, hasGPUs bool) *karasuv1.Resource
 		UnevenNodes: a.Nodes != 1,
 	}
 	if a.Tasks > 0 { // otherwise, the peak may be that of one task among many
-		u.PeakMib = CountedPeak(peakMiB, r.RuntimeSeconds, r.BusyCores() > 0)
+		u.PeakMib = CountedPeak(inMiB(r.Use.PeakBytes), r.RuntimeSeconds, r.BusyCores() > 0)
 	}
 	if a.Nodes == 1 && !hasGPUs && !r.Use.IsPartial {
 		u.CpuSeconds, u.Cpus, u.Tasks = r.Use.CPUSeconds, uint32(a.CPUs), uint32(a.Tasks)
 	}
 	return u
 }
+
+// OfAttempt returns the usage of a row that was cancelled, preempted or still running. It is a lower bound.
+func OfAttempt(a *karasuv1.StoredAttempt) *karasuv1.ResourceUsage {
+	return &karasuv1.ResourceUsage{FromDump: true, JobId: a.GetJobId(), ElapsedSeconds: uint32(a.GetRuntimeSeconds()), PeakMib: inMiB(a.GetPeakBytes())}
+}
+
+func inMiB(bytes float64) uint32 { return uint32(min(math.Ceil(bytes/(1<<20)), model.MaxNodeMiB)) }
 
 func endingOf(r *model.Run) karasuv1.UsageEnding {
 	switch {
@@ -52,9 +59,22 @@ func endingOf(r *model.Run) karasuv1.UsageEnding {
 	return karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED
 }
 
-// hidesPeak reports whether a dump lacks the memory of a run that Slurm has sampled. That run may be the job's largest.
-func hidesPeak(run *karasuv1.ResourceUsage) bool {
-	return run.GetFromDump() && run.GetEnding() == completed && run.GetPeakMib() == 0 && run.GetElapsedSeconds() >= severalSamplesSeconds
+// hidesPeak reports whether dumps lack the memory of a run that may be the job's largest: a completed one that Slurm has
+// sampled, or one that has lasted longer than all of those. A run under karasu run shows the memory instead.
+func hidesPeak(runs []*karasuv1.ResourceUsage) bool {
+	longest := uint32(0)
+	for _, run := range runs {
+		if !run.GetFromDump() {
+			return false
+		}
+		if run.GetEnding() == completed {
+			longest = max(longest, run.GetElapsedSeconds())
+		}
+	}
+	return slices.ContainsFunc(runs, func(run *karasuv1.ResourceUsage) bool {
+		mayBeLargest := run.GetEnding() == completed || run.GetElapsedSeconds() > longest
+		return run.GetPeakMib() == 0 && run.GetElapsedSeconds() >= severalSamplesSeconds && mayBeLargest
+	})
 }
 
 // minChainParts is the number of timeouts in a row, at one limit, from which a job is taken to be meant to reach it.

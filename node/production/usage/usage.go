@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
 )
@@ -106,8 +105,7 @@ type evidence struct {
 	wholeRuns    int
 	memory, time resource
 	isUneven     bool
-	// hidesPeak is true if some run's memory is unknown, and no run under karasu run shows it instead.
-	hidesPeak bool
+	hidesPeak    bool
 	// noun is what the text calls a run.
 	noun string
 }
@@ -116,7 +114,7 @@ func summarise(runs []*karasuv1.ResourceUsage) evidence {
 	latest := runs[len(runs)-1]
 	e := evidence{
 		latest: latest, noun: "run",
-		hidesPeak: slices.ContainsFunc(runs, hidesPeak) && !slices.ContainsFunc(runs, func(r *karasuv1.ResourceUsage) bool { return !r.GetFromDump() }),
+		hidesPeak: hidesPeak(runs),
 		memory:    resource{requested: latest.GetScriptMib(), granted: latest.GetGrantedMib(), allowed: latest.GetMaxMib()},
 		time:      resource{requested: latest.GetScriptSeconds(), granted: grantedSeconds(latest), allowed: latest.GetMaxSeconds()},
 	}
@@ -149,6 +147,9 @@ func summarise(runs []*karasuv1.ResourceUsage) evidence {
 // LargestRequests returns the most that a job's script has asked for, in some runs and in those that they remember.
 func LargestRequests(runs []*karasuv1.ResourceUsage) (mib, seconds uint32) {
 	for _, run := range runs {
+		if statesNoRequest := run.GetFromDump() && run.GetEnding() == karasuv1.UsageEnding_USAGE_ENDING_UNSPECIFIED && run.GetScriptSeconds() == 0; statesNoRequest {
+			continue
+		}
 		mib = max(mib, run.GetLargestScriptMib(), cmp.Or(run.GetScriptMib(), unlimited))
 		seconds = max(seconds, run.GetLargestScriptSeconds(), cmp.Or(run.GetScriptSeconds(), unlimited))
 	}

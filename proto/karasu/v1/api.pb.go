@@ -1024,8 +1024,12 @@ type InterruptedAttempt struct {
 	// 0 is unknown.
 	StartUnixMillis float64 `protobuf:"fixed64,3,opt,name=start_unix_millis,json=startUnixMillis,proto3" json:"start_unix_millis,omitempty"`
 	RuntimeSeconds  float64 `protobuf:"fixed64,4,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The most memory that it held on one node. 0 is unknown.
+	PeakBytes float64 `protobuf:"fixed64,5,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	// It was cancelled or is still running, so it shows no restart. It is kept only for a job that has runs.
+	IsLast        bool `protobuf:"varint,6,opt,name=is_last,json=isLast,proto3" json:"is_last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InterruptedAttempt) Reset() {
@@ -1084,6 +1088,20 @@ func (x *InterruptedAttempt) GetRuntimeSeconds() float64 {
 		return x.RuntimeSeconds
 	}
 	return 0
+}
+
+func (x *InterruptedAttempt) GetPeakBytes() float64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *InterruptedAttempt) GetIsLast() bool {
+	if x != nil {
+		return x.IsLast
+	}
+	return false
 }
 
 // RunBilling is what a log or a definition states about a run's price. Zero values are not stated. Private.
@@ -1717,8 +1735,10 @@ type ImportedTable struct {
 	OtherFiles []uint32 `protobuf:"fixed32,6,rep,packed,name=other_files,json=otherFiles,proto3" json:"other_files,omitempty"`
 	// All stored runs of the rows' job are from earlier requests of this table, so there is nothing to correct.
 	ContinuesNewJob bool `protobuf:"varint,7,opt,name=continues_new_job,json=continuesNewJob,proto3" json:"continues_new_job,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The checksum of the file's path, which is its name_checksum beside other files with its base name.
+	PathChecksum  uint32 `protobuf:"fixed32,8,opt,name=path_checksum,json=pathChecksum,proto3" json:"path_checksum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportedTable) Reset() {
@@ -1798,6 +1818,13 @@ func (x *ImportedTable) GetContinuesNewJob() bool {
 		return x.ContinuesNewJob
 	}
 	return false
+}
+
+func (x *ImportedTable) GetPathChecksum() uint32 {
+	if x != nil {
+		return x.PathChecksum
+	}
+	return 0
 }
 
 type ImportRunsResponse struct {
@@ -7321,12 +7348,15 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\ttask_name\x18\x0e \x01(\tR\btaskName\x12\x1d\n" +
 	"\n" +
 	"memory_mib\x18\x0f \x01(\rR\tmemoryMib\x12\x14\n" +
-	"\x05tasks\x18\x10 \x01(\rR\x05tasks\"\x92\x01\n" +
+	"\x05tasks\x18\x10 \x01(\rR\x05tasks\"\xca\x01\n" +
 	"\x12InterruptedAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06job_id\x18\x02 \x01(\tR\x05jobId\x12*\n" +
 	"\x11start_unix_millis\x18\x03 \x01(\x01R\x0fstartUnixMillis\x12'\n" +
-	"\x0fruntime_seconds\x18\x04 \x01(\x01R\x0eruntimeSeconds\"\x96\x03\n" +
+	"\x0fruntime_seconds\x18\x04 \x01(\x01R\x0eruntimeSeconds\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x05 \x01(\x01R\tpeakBytes\x12\x17\n" +
+	"\ais_last\x18\x06 \x01(\bR\x06isLast\"\x96\x03\n" +
 	"\n" +
 	"RunBilling\x12\x1f\n" +
 	"\vdriver_type\x18\x01 \x01(\tR\n" +
@@ -7395,7 +7425,7 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\vinterrupted\x18\x03 \x03(\v2\x1d.karasu.v1.InterruptedAttemptR\vinterrupted\x12.\n" +
 	"\x05table\x18\x04 \x01(\v2\x18.karasu.v1.ImportedTableR\x05table\x12\x1d\n" +
 	"\n" +
-	"job_prefix\x18\x05 \x01(\tR\tjobPrefix\"\xf1\x01\n" +
+	"job_prefix\x18\x05 \x01(\tR\tjobPrefix\"\x96\x02\n" +
 	"\rImportedTable\x12#\n" +
 	"\rname_checksum\x18\x01 \x01(\aR\fnameChecksum\x12\x1b\n" +
 	"\tdate_zone\x18\x02 \x01(\tR\bdateZone\x12\x18\n" +
@@ -7404,7 +7434,8 @@ const file_karasu_v1_api_proto_rawDesc = "" +
 	"\tkeep_both\x18\x05 \x01(\bR\bkeepBoth\x12\x1f\n" +
 	"\vother_files\x18\x06 \x03(\aR\n" +
 	"otherFiles\x12*\n" +
-	"\x11continues_new_job\x18\a \x01(\bR\x0fcontinuesNewJob\"\xef\x02\n" +
+	"\x11continues_new_job\x18\a \x01(\bR\x0fcontinuesNewJob\x12#\n" +
+	"\rpath_checksum\x18\b \x01(\aR\fpathChecksum\"\xef\x02\n" +
 	"\x12ImportRunsResponse\x12\x1a\n" +
 	"\bimported\x18\x01 \x01(\rR\bimported\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\rR\tunchanged\x12:\n" +

@@ -215,8 +215,11 @@ type StoredAttempt struct {
 	JobId            string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	StartUnixSeconds int64                  `protobuf:"varint,2,opt,name=start_unix_seconds,json=startUnixSeconds,proto3" json:"start_unix_seconds,omitempty"`
 	RuntimeSeconds   float64                `protobuf:"fixed64,3,opt,name=runtime_seconds,json=runtimeSeconds,proto3" json:"runtime_seconds,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// As in InterruptedAttempt.
+	PeakBytes     float64 `protobuf:"fixed64,4,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	IsLast        bool    `protobuf:"varint,5,opt,name=is_last,json=isLast,proto3" json:"is_last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredAttempt) Reset() {
@@ -268,6 +271,20 @@ func (x *StoredAttempt) GetRuntimeSeconds() float64 {
 		return x.RuntimeSeconds
 	}
 	return 0
+}
+
+func (x *StoredAttempt) GetPeakBytes() float64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *StoredAttempt) GetIsLast() bool {
+	if x != nil {
+		return x.IsLast
+	}
+	return false
 }
 
 // StoredRespelling gives the name that a size had before its first change of unit. Its noise stays under that name.
@@ -813,11 +830,14 @@ const file_karasu_v1_job_state_proto_rawDesc = "" +
 	"\vinterrupted\x18\xb6\x01 \x03(\v2\x18.karasu.v1.StoredAttemptR\vinterrupted\x12(\n" +
 	"\x0funreviewed_rows\x18\xb7\x01 \x03(\x06R\x0eunreviewedRows\x12>\n" +
 	"\vrespellings\x18\xb8\x01 \x03(\v2\x1b.karasu.v1.StoredRespellingR\vrespellings\x12B\n" +
-	"\fconfirmation\x18\xd2\x01 \x01(\v2\x1d.karasu.v1.StoredConfirmationR\fconfirmation\"}\n" +
+	"\fconfirmation\x18\xd2\x01 \x01(\v2\x1d.karasu.v1.StoredConfirmationR\fconfirmation\"\xb5\x01\n" +
 	"\rStoredAttempt\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\tR\x05jobId\x12,\n" +
 	"\x12start_unix_seconds\x18\x02 \x01(\x03R\x10startUnixSeconds\x12'\n" +
-	"\x0fruntime_seconds\x18\x03 \x01(\x01R\x0eruntimeSeconds\"\xa8\x01\n" +
+	"\x0fruntime_seconds\x18\x03 \x01(\x01R\x0eruntimeSeconds\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x04 \x01(\x01R\tpeakBytes\x12\x17\n" +
+	"\ais_last\x18\x05 \x01(\bR\x06isLast\"\xa8\x01\n" +
 	"\x10StoredRespelling\x12!\n" +
 	"\fmachine_type\x18\x01 \x01(\tR\vmachineType\x12\x1b\n" +
 	"\tscale_out\x18\x02 \x01(\rR\bscaleOut\x12,\n" +

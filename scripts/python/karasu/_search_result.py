@@ -71,14 +71,16 @@ def _reason(state: Message) -> str:
         return f"The runs are in doubt: {findings}."
     if "prediction" not in answer:
         cause = state.get("problem") or state.get("hint") or "no trial has completed"
-        return f"The search has no result: {cause}."
+        return f"The search has no result: {cause}. After a fix, pass restart=True."
     if answer.get("reason") != "ANSWER_REASON_SEARCH_RESULT":
         return "The job does not get its search's result; karasu recommend says why."
+    if not state.get("next", {}).get("stop"):
+        return "It is only the best size so far. To go on, repeat the call, or raise max_runs."
     if efficiency := settings.get("minEfficiency"):
         return f"It is the largest size with an efficiency of at least {efficiency:.0%}."
     goal = settings["objective"].replace("-", " ").replace(",", " and ")
     if target := settings.get("targetSeconds"):
-        return f"It is the best size for {goal} among those that meet the target of {target:g} s."
+        return f"It is the best size for {goal} among those that reliably meet the target of {target:g} s."
     return f"It is the best size for {goal}."
 
 

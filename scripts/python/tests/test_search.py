@@ -48,7 +48,9 @@ def personal(monkeypatch):
 
 def test_a_study_resumes_and_stays_private(client):
     options = {"efficiency": 0.7, "nodes": SIZES}
-    assert len(run_trials(client.trials("forest", max_runs=2, **options))) == 2
+    limited = client.trials("forest", max_runs=2, **options)
+    assert len(run_trials(limited)) == 2
+    assert "so far" in limited.result().reason
     search = client.trials("forest", **options)
     assert run_trials(search)
     result = search.result()

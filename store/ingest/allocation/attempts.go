@@ -105,4 +105,8 @@ func AttemptOf(r *model.Run) Attempt {
 type Interruption struct {
 	Job, JobID string
 	Attempt
+	// PeakBytes is as in [model.Use].
+	PeakBytes float64
+	// IsLast is true if it was cancelled or is still running. It then shows what its job needs, but no restart.
+	IsLast bool
 }

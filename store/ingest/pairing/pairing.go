@@ -27,7 +27,9 @@ import (
 type Table struct {
 	// NameChecksum identifies the file's base name. It is 0 for a stream.
 	NameChecksum uint32
-	// OtherFiles has that of the other files of the same command, in ascending order.
+	// PathChecksum is its NameChecksum in a command that has other files with its base name.
+	PathChecksum uint32
+	// OtherFiles has the NameChecksum of the other files of the same command, in ascending order.
 	OtherFiles []uint32
 	// ContinuesNewJob is true if all stored runs of the rows' job are from this import of the table.
 	ContinuesNewJob bool

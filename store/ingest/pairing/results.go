@@ -100,7 +100,8 @@ func (p *pairing) pairUndated(g *group) {
 		return
 	}
 	// A stored table may have been renamed, and its runs may be from before they remembered it.
-	isThisTable := map[uint32]bool{p.NameChecksum: p.NameChecksum != 0}
+	isThisTable := map[uint32]bool{p.NameChecksum: true, p.PathChecksum: true}
+	delete(isThisTable, 0)
 	for _, run := range p.Own {
 		if run != allocation.NoMatch && p.isStoredTable() {
 			isThisTable[p.Stored[run].TableChecksum] = true

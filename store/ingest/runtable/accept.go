@@ -75,11 +75,14 @@ func (t *Table) run(p *plan, record []string, place int) (model.Run, error) {
 	case errors.Is(err, ErrAmbiguous) && summaryLabelAt(record) == absent:
 		return model.Run{}, err
 	case errors.As(err, &skip):
-		t.reportInterruption(p, record, skip)
+		t.reportInterruption(p, record, place, skip.interruption)
 		return model.Run{}, skip
 	case summaryLabelAt(record) != absent:
 		return model.Run{}, &skipError{reason: reasonSummary}
 	case errors.As(err, &f):
+		if p.get(record, "outcome") == stateRunning {
+			t.reportInterruption(p, record, place, stillRunning)
+		}
 		// An unknown machine type is the cause if its cores could not be looked up.
 		if p.counted != nil && f.Field == "nodes" {
 			if problem := t.checkMachine(r, place); problem != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/delimited"
+	"github.com/karasu-project/karasu/model/units"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	"github.com/karasu-project/karasu/store/ingest/allocation"
 	"github.com/karasu-project/karasu/store/ingest/internal/heading"
@@ -204,13 +205,41 @@ func (t *Table) completeFromDump(p *plan, record []string, place int, r *model.R
 	}
 }
 
-// reportInterruption passes on a skipped row of a dump if it shows that its job had a further attempt.
-func (t *Table) reportInterruption(p *plan, record []string, skip *skipError) {
-	if p.dump == nil || t.opts.OnInterruption == nil || skip.interruption == "" {
+const (
+	stateRunning                    = "RUNNING"
+	stillRunning units.Interruption = "still running"
+)
+
+// reportInterruption passes on a row of a dump that is no run. It may show that its job had a further attempt, and
+// what it has used is a lower bound for the job's request.
+func (t *Table) reportInterruption(p *plan, record []string, place int, how units.Interruption) {
+	if p.dump == nil || t.opts.OnInterruption == nil || how == "" {
 		return
 	}
-	job, id := p.jobOf(record), value(record, p.dump.jobID)
-	if attempt, ran := p.attemptOf(record); ran && job != "" && id != "" {
-		t.opts.OnInterruption(allocation.Interruption{Job: job, JobID: id, Attempt: attempt})
+	i := allocation.Interruption{Job: p.jobOf(record), JobID: value(record, p.dump.jobID), IsLast: how == units.Cancelled || how == stillRunning}
+	if use := t.steps.uses[place]; use.tasks > 0 {
+		i.PeakBytes = use.peakBytes
 	}
+	ran := false
+	if i.IsLast {
+		i.Attempt = p.timesOf(record)
+		ran = i.Seconds > 0 && !strings.Contains(i.JobID, ".")
+	} else {
+		i.Attempt, ran = p.attemptOf(record)
+	}
+	if ran && i.Job != "" && i.JobID != "" {
+		t.opts.OnInterruption(i)
+	}
+}
+
+// timesOf returns the start and the runtime of a row. Either is 0 if it cannot be read.
+func (p *plan) timesOf(record []string) (a allocation.Attempt) {
+	start, err := p.start(plainName(p.get(record, "start")))
+	if err == nil && start.Unix() > 0 {
+		a.Start = start.Unix()
+	}
+	if seconds, err := p.runtime(record, start, model.Failed); err == nil && seconds <= model.MaxRuntime.Seconds() {
+		a.Seconds = seconds
+	}
+	return a
 }

@@ -83,7 +83,7 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	id, own := value(job.record, s.idAt), value(job.record, s.stateAt)
 	rank := slices.Index(endingsByPrecedence, own)
 	isStep, mayTakeEnding := strings.Contains(id, "."), rank >= 0
-	if isStep || !mayTakeEnding {
+	if isStep {
 		return
 	}
 	var steps, launched [][]string
@@ -107,6 +107,9 @@ func (s *stepEndings) readStepsOf(job sampledRow) {
 	}
 	if len(steps) > 0 {
 		s.uses[job.place] = stepsUse{s.peakOfJob(steps, launched), s.tasksOfJob(launched)}
+	}
+	if !mayTakeEnding {
+		return
 	}
 	ending, launchedRank := s.endingOfLaunched(job.record, launched)
 	state := endingsByPrecedence[max(rank, launchedRank)]

@@ -62,7 +62,7 @@ func noteSweeps(a *cmdutil.App, prefix string, names []string) {
 		return
 	}
 	sweeps = sweeps[:min(len(sweeps), maxShown)]
-	a.Note("%ssome names differ only in a parameter, and are separate jobs; for advice on their common request, add these rules to config.toml and run karasu jobs apply", prefix)
+	a.Note("%ssome names differ only in a parameter, and are separate jobs; for advice on their common request, add these rules to config.toml, run karasu jobs apply, and import the dump again", prefix)
 	for _, s := range sweeps {
 		fmt.Fprintf(a.Stderr, "\n# %s, such as %s\n", report.Counted(len(s.Names), "name"), report.Clean(s.Names[0]))
 		for line := range strings.Lines(s.Rule) {
@@ -82,7 +82,7 @@ func (d jobShapes) noteNames(a *cmdutil.App, prefix string, joined map[string]st
 }
 
 func interruptionMessage(i allocation.Interruption) *karasuv1.InterruptedAttempt {
-	return &karasuv1.InterruptedAttempt{Job: i.Job, JobId: i.JobID, StartUnixMillis: float64(1000 * i.Start), RuntimeSeconds: i.Seconds}
+	return &karasuv1.InterruptedAttempt{Job: i.Job, JobId: i.JobID, StartUnixMillis: float64(1000 * i.Start), RuntimeSeconds: i.Seconds, PeakBytes: i.PeakBytes, IsLast: i.IsLast}
 }
 
 // followJoinedNames counts the rows under the jobs that naming rules have given them.

@@ -79,7 +79,7 @@ func (c importTable) findEarlierReadings(a *cmdutil.App, daemon cmdutil.Daemon, 
 			return slices.ContainsFunc(run.Doubts, table.account.IsGuessAtFile) && !run.Workload.Topic().IsLabelled()
 		})
 	}
-	return earlier, table.checkJobsAreFree(rows, candidates, pairs)
+	return earlier, table.checkJobsAreFree(rows, candidates, pairs, c.importedJobs)
 }
 
 // keepNewNames gives a row the job of its stored run if the user has renamed that job. Reading a table again is no reason to undo that.
@@ -222,7 +222,7 @@ func countLabels(run model.Run) (n int) {
 
 // checkJobsAreFree keeps a table from joining a stored job by accident: many files are called results.csv, and
 // unlabelled runs would take the place of a job's labelled ones in its answers.
-func (t *comparedTable) checkJobsAreFree(rows, stored []model.Run, pairs []readings.Pair) error {
+func (t *comparedTable) checkJobsAreFree(rows, stored []model.Run, pairs []readings.Pair, ofThisCommand map[string]bool) error {
 	hasNewRows := len(pairs) < len(rows)
 	for _, run := range stored {
 		w := run.Workload
@@ -232,7 +232,7 @@ func (t *comparedTable) checkJobsAreFree(rows, stored []model.Run, pairs []readi
 			return &fileError{fmt.Errorf("the job %q has labels, but this table has none, so nothing was stored; to add to that job, give "+
 				"--infrastructure %s --framework %s --algorithm %s and its --machine-type; otherwise name another with --job",
 				model.Clip(w.Job), w.Infrastructure, w.Framework, w.Algorithm)}
-		case t.account.Job != "" && len(pairs) == 0:
+		case t.account.Job != "" && len(pairs) == 0 && !ofThisCommand[w.Job]:
 			return &fileError{fmt.Errorf("the job %q already has other runs, so nothing was stored; to add to them, give --job %s, and otherwise another name",
 				model.Clip(w.Job), terminal.ShellWord(t.account.Job))}
 		}

@@ -98,6 +98,9 @@ func (c importTable) sourceOf(name string, table *runtable.Table, runs int) *kar
 	}
 	source := &karasuv1.ImportedTable{KeepBoth: c.KeepBoth, Reviewed: runs <= maxBenchmarkRows}
 	source.NameChecksum = c.checksums[name]
+	if name != "-" {
+		source.PathChecksum = crc32.ChecksumIEEE([]byte(filepath.Clean(name)))
+	}
 	for _, other := range c.Files {
 		if other != name && other != "-" {
 			source.OtherFiles = append(source.OtherFiles, c.checksums[other])
@@ -154,7 +157,7 @@ func (c importTable) store(a *cmdutil.App, staged *sizedTable, table *comparedTa
 	}
 	r.noteUncompared(a, uncompared)
 	if answer.GetRefused() {
-		return r.refusal()
+		return r.refusal(len(c.Files) > 1)
 	}
 	r.Unchanged = uint32(max(int(r.Unchanged)+standing-sentTwice, 0))
 	if changesNothing := r.Imported == 0 && r.Replaced == 0; changesNothing && !c.Replace && !resumes {
@@ -200,11 +203,14 @@ func (r *importResult) omitReadings(staged *sizedTable, table *comparedTable, ea
 }
 
 // refusal asks about the runs that new rows have displaced from their table.
-func (r *importResult) refusal() error {
+func (r *importResult) refusal(hasOtherFiles bool) error {
 	stored := "nothing was stored"
 	if r.Imported > 0 {
 		stored = "only " + report.Counted(r.Imported, "run") + " of other jobs could be stored"
 	}
-	return &fileError{fmt.Errorf("new rows have taken the place of stored runs in this table, so %s; "+
-		"add --replace if they correct or outdate those runs, or --keep-both if all of them count", stored)}
+	remedy := "add --replace if they correct or outdate those runs, or --keep-both if all of them count"
+	if hasOtherFiles { // --replace would also outdate the runs of those
+		remedy = "if they correct those runs, remove each with karasu runs delete --id ID and repeat the command; if all of them count, add --keep-both"
+	}
+	return &fileError{fmt.Errorf("new rows have taken the place of stored runs in this table, so %s; %s", stored, remedy)}
 }
