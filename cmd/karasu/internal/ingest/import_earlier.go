@@ -15,7 +15,6 @@ import (
 	"github.com/karasu-project/karasu/node/report"
 	"github.com/karasu-project/karasu/optimizer/catalog"
 	karasuv1 "github.com/karasu-project/karasu/proto/karasu/v1"
-	"github.com/karasu-project/karasu/store/ingest/allocation"
 )
 
 // earlierReadings are the stored runs that other readings made of a table's rows, by what becomes of them.
@@ -190,11 +189,9 @@ func (e *earlierReadings) add(pair readings.Pair, replace bool, table *comparedT
 	dropsLabels := wasLabelled && !isLabelled || undoesAdoption
 	repeatsGuess := isSame && isGuessed && (wasLabelled || slices.Equal(stored.Doubts, row.Doubts))
 	confirmsGuess := isSame || countsGPUsOnSameNode(stored, row)
-	addsGPUModel := repeatsGuess && row.GPUModel != "" && stored.GPUModel == ""
-	addsAllocation := repeatsGuess && allocation.Adopt(stored, row).Allocation != stored.Allocation
 	switch {
-	case isSame && !wasGuessed && !isGuessed, addsGPUModel, addsAllocation:
-	case dropsLabels, repeatsGuess:
+	case isSame && !wasGuessed && !isGuessed, repeatsGuess: // the daemon needs the whole table to find its corrections
+	case dropsLabels:
 		e.standing = append(e.standing, pair) // the row adds nothing
 	case replace, wasGuessed && (confirmsGuess || !wasLabelled || !table.account.ByNames()):
 		e.superseded = append(e.superseded, pair)
