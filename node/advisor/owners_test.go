@@ -95,7 +95,7 @@ func TestAWrongJobIsNotHiddenByItsOwnersRightOnes(t *testing.T) {
 	if said := reports.PoolText(p.Pooled); !strings.Contains(said, "has little influence: "+reports.Short(pseudonym)+" of mixed.") {
 		t.Errorf("the wrong workload is not named: %s", said)
 	}
-	if text := f.recommend(t, newJob("kmeans", 0, 0)).GetPeers().GetText(); !strings.Contains(text, "They agree, except for 1 job") {
+	if text := f.recommend(t, newJob("kmeans", 0, 0)).GetPeers().GetText(); !strings.Contains(text, "They agree with each other, except for 1 job") {
 		t.Errorf("the answer says: %s", text)
 	}
 }
@@ -164,7 +164,7 @@ func TestWeightsCarryTheVerdictsOfTheProgram(t *testing.T) {
 		}
 		var text bytes.Buffer
 		reports.EnsembleOfAnswer(answer).Print(&text)
-		if explains := strings.Contains(text.String(), "so the two can differ"); explains != (sizes != nil) {
+		if explains := strings.Contains(text.String(), "A weight compares it only with this job's runs"); explains != (sizes != nil) {
 			t.Errorf("with runs on %v:%s", sizes, &text)
 		}
 	}

@@ -63,6 +63,9 @@ func (a *Advisor) DescribeProgram(ctx context.Context, framework, algorithm stri
 		out.Pooled.Omitted = append(out.Pooled.Omitted, omissionText(o, algorithm))
 	}
 	out.judge(pooled, self)
+	if users.From(ctx) != users.Operator { // the count includes the published jobs of colleagues
+		out.Pooled.OwnWorkloads = 0
+	}
 	if len(pooled) == 0 {
 		return out, nil
 	}

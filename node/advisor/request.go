@@ -3,6 +3,7 @@ package advisor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -129,11 +130,10 @@ func (a *Advisor) normalizeFor(ctx context.Context, j jobs.Job, s *karasuv1.Sear
 	described := proto.CloneOf(s.GetWorkload())
 	isNewSearch := needJob && len(j.Runs) == 0
 	if isNewSearch && described.GetInfrastructure() == "" && needsNoMachines(s) {
-		described.Infrastructure = model.Unlabelled
-		if len(s.GetMachineTypes()) == 0 {
-			s = proto.CloneOf(s)
-			s.MachineTypes, s.MachineTypesAssumed = []string{model.NodeUnit}, true
+		if s, err = a.withUnit(ctx, s); err != nil {
+			return r, err
 		}
+		described.Infrastructure = model.Unlabelled
 	}
 	if isNewSearch && described.GetInfrastructure() != "" {
 		// Prices need only the infrastructure. Without the other labels, the search stays private.
@@ -182,6 +182,20 @@ func needsNoMachines(s *karasuv1.SearchSettings) bool {
 	namesMachines := len(s.GetConfigurations()) > 0 || slices.ContainsFunc(types, func(name string) bool { return !catalog.IsUnit(name) })
 	hasFreeGoal := s.GetMinEfficiency() > 0 || s.GetTargetSeconds() > 0 || s.GetObjective() == string(search.Runtime)
 	return !namesMachines && s.GetBudgetUsd() == 0 && (len(types) > 0 || hasFreeGoal)
+}
+
+// withUnit lets a new search without a machine type count nodes, unless its name may be that of a stored job, mistyped.
+func (a *Advisor) withUnit(ctx context.Context, s *karasuv1.SearchSettings) (*karasuv1.SearchSettings, error) {
+	if len(s.GetMachineTypes()) > 0 {
+		return s, nil
+	}
+	name := model.NormalizeName(s.GetWorkload().GetJob())
+	if similar, err := a.similarJobs(ctx, name); err != nil || len(similar) > 0 {
+		return nil, cmp.Or(err, badInput("job", fmt.Sprintf("%q has no stored runs%s For a new job, name its machine type or a unit, such as node.", name, didYouMean(similar))))
+	}
+	s = proto.CloneOf(s)
+	s.MachineTypes, s.MachineTypesAssumed = []string{model.NodeUnit}, true
+	return s, nil
 }
 
 // newRequest parses complete settings for a workload with some stored runs.

@@ -28,6 +28,9 @@ func PrintPublishedJobs(w *bytes.Buffer, m *karasuv1.PreviewShareResponse) {
 			kinds[at] = append(kinds[at], strings.ReplaceAll(RecordKind(r.GetRecord().GetKind()), "_", " "))
 		}
 	}
+	if len(sizes) > 0 {
+		fmt.Fprintln(w, "Records of these jobs would be published:")
+	}
 	t := NewTable("JOB (PRIVATE)", "PUBLIC LABELS", "PUBLIC SIZES").KeepAll()
 	for _, at := range slices.SortedFunc(maps.Keys(sizes), func(a, b line) int { return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.topic, b.topic)) }) {
 		t.Add(Dash(at.job), at.topic, cmp.Or(Listed(slices.Compact(slices.Sorted(slices.Values(kinds[at])))), sizes[at].String()))

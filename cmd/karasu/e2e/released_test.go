@@ -106,6 +106,11 @@ func covers(t *testing.T, path string, want, got any, values bool) {
 		}
 	case []any:
 		g := got.([]any)
+		if strings.HasSuffix(path, ".notes") { // up to 0.17.0, a dump gave no advice on its job's request
+			g = slices.DeleteFunc(slices.Clone(g), func(note any) bool {
+				return strings.Contains(fmt.Sprint(note), ", the job used at most ") && !slices.Contains(w, note)
+			})
+		}
 		if values && len(g) != len(w) {
 			t.Errorf("%s has %d elements, had %d", path, len(g), len(w))
 		}

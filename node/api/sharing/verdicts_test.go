@@ -62,6 +62,14 @@ var lives = map[history.Verdict]func(*life){
 		l.runs(on(4), trial, times(1.6), disregarded)
 		l.steps[3].beginsCheck = true
 	},
+	history.SweepTask: func(l *life) {
+		l.runs(on(2, 4, 8))
+		ofSweep := func(s *step) {
+			nodes := s.Configuration.ScaleOut
+			s.Allocation = model.Allocation{Nodes: nodes, FromDump: true, JobID: fmt.Sprint(nodes), TaskName: fmt.Sprint("mesh-", nodes)}
+		}
+		l.runs(on(1, 16), times(3), ofSweep, disregarded)
+	},
 	history.Stray: func(l *life) {
 		l.runs(on(2, 4, 8))
 		onOneCore := func(s *step) {
