@@ -213,7 +213,7 @@ func TestPersonalJoin(t *testing.T) {
 	p.types(join+" --yes", "", 2, "add --org NAME")
 	p.types(join, "Uni\nn\n", 1, "would be published", "not joined")
 	p.types("status", "", 0, "publishes nothing", "0 connected")
-	p.types(join, "Uni\ny\n", 0, "LOG RUNTIME", "Joined")
+	p.types(join, "Uni\ny\n", 0, "PUBLIC SIZES", "Joined")
 	hub.eventually("the summary arrives", func() bool { return strings.Contains(hub.must("records", "list", "--kind", "run_summary"), "Uni") })
 	p.hasNoSocket("--listening")
 
