@@ -80,7 +80,7 @@ def _reason(state: Message) -> str:
         return f"It is the largest size with an efficiency of at least {efficiency:.0%}."
     goal = settings["objective"].replace("-", " ").replace(",", " and ")
     if target := settings.get("targetSeconds"):
-        return f"It is the best size for {goal} among those that reliably meet the target of {target:g} s."
+        return f"It is the best size for {goal} that reliably meets the target of {target:g} s."
     return f"It is the best size for {goal}."
 
 
