@@ -28,11 +28,11 @@ const columnsOfRequest = "JobID,JobName,State,Start,Elapsed,Timelimit,NNodes,NCP
 
 var advisedRequest = lazyregexp.New(`--(mem|time|cpus-per-task)=\w+`)
 
-// importsAccounting imports some of the user's jobs, once all of them have ended.
-func (u *slurmUser) importsAccounting(filter string) {
+// importsAccounting imports the user's jobs, once Slurm has accounted for a number of completed ones.
+func (u *slurmUser) importsAccounting(jobs int) {
 	u.t.Helper()
-	sacct := "sacct -P --allusers --starttime=now-1hour " + filter + " -o " + columnsOfRequest
-	u.slurm.await("sh", "-c", "! "+sacct+" | grep -q 'RUNNING\\|PENDING'")
+	sacct := "sacct -P --allusers --starttime=now-1hour --name=" + u.name + " -o " + columnsOfRequest
+	u.slurm.await("sh", "-c", fmt.Sprintf(`test "$(%s -X | grep -c COMPLETED)" = %d`, sacct, jobs))
 	u.slurm.must("chmod", "a+r", writeFile(u.t, u.dir, "tasks.txt", u.slurm.must(strings.Fields(sacct)...)))
 	u.begin("import csv tasks.txt").ends(0)
 }
@@ -69,7 +69,7 @@ func TestSlurmIdleCores(t *testing.T) {
 			}
 			want := advisedRequest.FindAllString(u.must("tune", "status", "--job", "md"), -1)
 			u.must("jobs", "delete", "md", "--yes")
-			u.importsAccounting("--name=" + u.name)
+			u.importsAccounting(3)
 			if got := advisedRequest.FindAllString(u.must("recommend", "--job", u.name), -1); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("the dump advises %q, and karasu run %q", got, want)
 			}
@@ -78,7 +78,7 @@ func TestSlurmIdleCores(t *testing.T) {
 	c.user("array", func(_ *testing.T, u *slurmUser) {
 		u.script("#SBATCH --array=1-10 --time=600", "sleep 1")
 		u.begin(productionOfMD).ends(0, "sacct -P -j JOBID -o "+columnsOfRequest+" >tasks.txt; karasu import csv tasks.txt; karasu recommend --job JOBNAME")
-		u.importsAccounting("--name=" + u.name)
+		u.importsAccounting(10)
 		u.begin("recommend --job "+u.name).ends(0, "n 10 tasks, the job used at most", "--time=31")
 	})
 	c.user("filled", func(_ *testing.T, u *slurmUser) {

@@ -37,6 +37,8 @@ func adviseCores(runs []*karasuv1.ResourceUsage) cores {
 	if isIdle := busiest >= model.MinSeenCores && busiest < model.IdleShare*float64(cpus); counted < minRuns || !isIdle {
 		return cores{}
 	}
+	// Slurm counts whole seconds, so a serial job can seem to keep slightly more than one core busy.
+	busiest = math.Round(10*busiest) / 10
 	return cores{busiest, uint32(math.Ceil(coreFactor * busiest))}
 }
 

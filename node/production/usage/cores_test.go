@@ -15,6 +15,7 @@ func TestFewerCPUsAreAdvisedAfterThreeIdleRuns(t *testing.T) {
 	}{
 		"a serial job":                     {16, 600, []float64{1, 0.9, 1}, 2},
 		"the busiest run decides":          {32, 600, []float64{1, 3.2, 1}, 7},
+		"a runtime that was rounded down":  {16, 600, []float64{1.003, 1, 1}, 2},
 		"two runs":                         {16, 600, []float64{1, 1}, 0},
 		"runs under a minute":              {16, 59, []float64{1, 1, 1}, 0},
 		"one thread of each core":          {32, 600, []float64{15.7, 15.7, 15.7}, 0},

@@ -229,9 +229,9 @@ func stopAll(ctx context.Context, members []*member) (err error) {
 	return err
 }
 
-// open starts an organisation's node in a home of its own and imports its runs.
-func open(ctx context.Context, dir, name string, mode share.Mode, runs []model.Run) (*member, error) {
-	return openNode(ctx, dir, nodeOptions{name: name, mode: mode}, runs)
+// open starts a node that has no runs and publishes nothing.
+func open(ctx context.Context, dir, name string) (*member, error) {
+	return openNode(ctx, dir, nodeOptions{name: name, mode: share.Off}, nil)
 }
 
 // nodeOptions describe an organisation's node.
@@ -242,7 +242,7 @@ type nodeOptions struct {
 	api, runtimeModels bool
 }
 
-// openNode is open with all options.
+// openNode starts an organisation's node in a home of its own and imports its runs.
 func openNode(ctx context.Context, dir string, o nodeOptions, runs []model.Run) (_ *member, err error) {
 	name := o.name
 	folder := filepath.Join(dir, name)

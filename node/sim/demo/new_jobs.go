@@ -58,7 +58,7 @@ func predictNewJobs(ctx context.Context, dir string) (_ *NewJobs, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, peer.stop(ctx)) }()
-	m, err := open(ctx, dir, Newcomer+"-predicts", share.Off, nil)
+	m, err := open(ctx, dir, Newcomer+"-predicts")
 	if err != nil {
 		return nil, err
 	}

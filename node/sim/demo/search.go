@@ -82,7 +82,7 @@ func (o *oracle) settings(mode string) *karasuv1.SearchSettings {
 // alone. The newcomer knows nobody's runs but through its peers, shares nothing, and
 // is gone before the next search, so that no search can learn from another.
 func search(ctx context.Context, opts Options, index int, g share.Group, members []*member, progress func(string)) (out []Search, about *Organisation, err error) {
-	m, err := open(ctx, opts.Dir, fmt.Sprintf("%s-%d", Newcomer, index+1), share.Off, nil)
+	m, err := open(ctx, opts.Dir, fmt.Sprintf("%s-%d", Newcomer, index+1))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -96,7 +96,7 @@ func Tour(ctx context.Context, o Options) (_ *Story, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := open(ctx, o.Dir, Newcomer, share.Off, nil)
+	m, err := open(ctx, o.Dir, Newcomer)
 	if err != nil {
 		return nil, err
 	}

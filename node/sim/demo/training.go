@@ -9,7 +9,6 @@ import (
 
 	"github.com/karasu-project/karasu/model"
 	"github.com/karasu-project/karasu/model/throughput"
-	"github.com/karasu-project/karasu/node/share"
 	service "github.com/karasu-project/karasu/node/training/elastic"
 	"github.com/karasu-project/karasu/optimizer/elastic"
 )
@@ -126,7 +125,7 @@ func (m *member) startTraining(ctx context.Context) error {
 
 // training plays a newcomer's job with what its node heard from others, and without.
 func training(ctx context.Context, dir string, teachers []*member) (_ *Training, err error) {
-	m, err := open(ctx, dir, Newcomer+"-training", share.Off, nil)
+	m, err := open(ctx, dir, Newcomer+"-training")
 	if err != nil {
 		return nil, err
 	}

@@ -63,13 +63,14 @@ func noteSweeps(a *cmdutil.App, prefix string, names []string) {
 	}
 	sweeps = sweeps[:min(len(sweeps), maxShown)]
 	a.Note("%ssome names differ only in a parameter, and are separate jobs; for advice on their common request, add these rules to config.toml, run karasu jobs apply, and import the dump again", prefix)
+	var rules strings.Builder
 	for _, s := range sweeps {
-		fmt.Fprintf(a.Stderr, "\n# %s, such as %s\n", report.Counted(len(s.Names), "name"), report.Clean(s.Names[0]))
+		fmt.Fprintf(&rules, "\n# %s, such as %s\n", report.Counted(len(s.Names), "name"), report.Clean(s.Names[0]))
 		for line := range strings.Lines(s.Rule) {
-			fmt.Fprintln(a.Stderr, report.Clean(strings.TrimSuffix(line, "\n")))
+			fmt.Fprintln(&rules, report.Clean(strings.TrimSuffix(line, "\n")))
 		}
 	}
-	fmt.Fprintln(a.Stderr)
+	_, _ = fmt.Fprintln(a.Stderr, rules.String()) // a note, whose lines must not be wrapped
 }
 
 // noteNames says how to join the names of a dump that are still separate jobs.
