@@ -150,14 +150,20 @@ func (a *Advisor) compareLatest(ctx context.Context, workloads []private.Workloa
 	var found []*hindcast
 	for len(names) > 0 && len(found) < maxComparedJobs {
 		more := make([]*hindcast, min(len(names), maxComparedJobs-len(found)))
-		heldOut := heldOutWith(names[:len(more)], workloads)
-		// Few models stay in memory, so the jobs that share one follow each other.
-		slices.SortStableFunc(names[:len(more)], func(x, y string) int { return cmp.Compare(heldOut[x], heldOut[y]) })
+		heldOut, byModel := heldOutWith(names[:len(more)], workloads), map[prediction.JobSet][]int{}
+		for i, name := range names[:len(more)] {
+			byModel[heldOut[name]] = append(byModel[heldOut[name]], i)
+		}
+		// A fit takes one core, and few models stay in memory, so each core works through the jobs of one model.
 		var group errgroup.Group
 		group.SetLimit(runtime.GOMAXPROCS(0))
-		for i, name := range names[:len(more)] {
+		for without, positions := range byModel {
 			group.Go(func() (err error) {
-				more[i], err = a.hindcastOf(ctx, name, heldOut[name])
+				for _, i := range positions {
+					if more[i], err = a.hindcastOf(ctx, names[i], without); err != nil {
+						break
+					}
+				}
 				return err
 			})
 		}
