@@ -34,7 +34,8 @@ func AdviseTasks(tasks []*karasuv1.ResourceUsage) *karasuv1.RequestAdvice {
 		advice.TimeSeconds = e.timeSeconds()
 	}
 	sentences := []string{e.describe(advice)}
-	advice.Notable = lacksMemory || lacksTime || e.memory.isNotable(advice.GetMemoryMib()) || e.time.isNotable(advice.GetTimeSeconds())
+	differsNotably := e.memory.isNotable(advice.GetMemoryMib()) || e.time.isNotable(advice.GetTimeSeconds())
+	advice.Notable = lacksMemory || lacksTime || differsNotably
 	if lacksMemory {
 		if !e.isUneven {
 			advice.MemoryMib = e.memory.afterLoss(e.coveringMiB())

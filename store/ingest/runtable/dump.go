@@ -210,7 +210,7 @@ const (
 	stillRunning units.Interruption = "still running"
 )
 
-// reportInterruption passes on a row of a dump that is no run. It may show that its job had a further attempt, and
+// reportInterruption passes on a row of a dump that is not a run. It may show that its job had a further attempt, and
 // what it has used is a lower bound for the job's request.
 func (t *Table) reportInterruption(p *plan, record []string, place int, how units.Interruption) {
 	if p.dump == nil || t.opts.OnInterruption == nil || how == "" {

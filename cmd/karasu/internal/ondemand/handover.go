@@ -68,7 +68,7 @@ func (h Home) TakeOver(ctx context.Context, open func() error) error {
 	began := time.Now()
 	lastSeen := began
 	for {
-		if h.Yields && exists(h.stoppingFile()) || !h.Yields && h.dismiss() {
+		if h.predecessorIsLeaving() {
 			lastSeen = time.Now()
 		}
 		err := open()
@@ -76,7 +76,8 @@ func (h Home) TakeOver(ctx context.Context, open func() error) error {
 			h.Leave() // for a predecessor that was killed
 			return nil
 		}
-		mayGiveWay := time.Since(lastSeen) < grace && time.Since(began) < patience && (!h.Yields || lastSeen != began)
+		sawOneLeaving := lastSeen != began
+		mayGiveWay := time.Since(lastSeen) < grace && time.Since(began) < patience && (!h.Yields || sawOneLeaving)
 		if !errors.Is(err, private.ErrInUse) || !mayGiveWay {
 			return err
 		}
@@ -84,6 +85,14 @@ func (h Home) TakeOver(ctx context.Context, open func() error) error {
 			return err
 		}
 	}
+}
+
+// predecessorIsLeaving reports whether another daemon is giving up the home. A daemon that does not yield asks it to.
+func (h Home) predecessorIsLeaving() bool {
+	if h.Yields {
+		return exists(h.stoppingFile())
+	}
+	return h.dismiss()
 }
 
 // dismiss asks a daemon that was started on demand to stop, and reports whether there may be one.
